@@ -32,6 +32,13 @@ export function written(line: string | Buffer, stream = 'stdout', time = TIME): 
   );
 }
 
+export const allWritten = (lines: string[]) => lines.flatMap((line) => written(line));
+export const numbered = (name: string, count: number, from = 0) =>
+  Array.from({ length: count }, (_, at) => `${name} ${from + at}`);
+export const timeAt = (ms: number): string => new Date(Date.parse(TIME) + ms).toISOString();
+export const linesOf = (records: string[]): string[] => records.flatMap((record) => record.split('\n'));
+export const textOf = ({ value }): string => JSON.parse(value).message ?? '';
+
 /** A busy machine would split traces. */
 export const withLongTimers = (config: string): string =>
   config.replaceAll(/(?<=force_flush_period: )\d+(?=m?s)/g, (period) => String(4 * Number(period)));
@@ -92,6 +99,16 @@ export async function setUp(
         async () => {
           const lines = (await search(topic)).map(({ value }) => JSON.parse(value).message);
           return new Set(lines).size >= count && lines;
+        },
+        WAIT_MS,
+      ),
+    /** Resolves with a pod's rows, once they have as many lines as these records. */
+    rowsOf: (pod: string, records: string[]) =>
+      eventually(
+        `the lines of ${pod} are stored`,
+        async () => {
+          const rows = await search('pods', `pod:=${pod}`);
+          return linesOf(rows.map(textOf)).length >= linesOf(records).length && rows;
         },
         WAIT_MS,
       ),

@@ -1,7 +1,7 @@
 // OpenTelemetry's Collector with the chart's configuration, on files as a container runtime writes them. test/e2e adds Kubernetes.
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { mkdir, readdir, readFile, rename, rm, symlink, writeFile } from 'node:fs/promises';
+import { mkdir, readFile, rename, rm, symlink, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
 import { dirname, join } from 'node:path';
 import { text } from 'node:stream/consumers';
@@ -10,11 +10,9 @@ import { gzipSync } from 'node:zlib';
 import { run } from '../../scripts/tools/index.ts';
 import { sharedConsul } from '../support/consul.ts';
 import { eventually } from '../support/eventually.ts';
-import { PART_BYTES, setUp, TIME, written } from './collector-node.ts';
+import { allWritten, numbered, PART_BYTES, setUp, TIME, written } from './collector-node.ts';
 import { directoryOf } from './shipping.ts';
 
-/** What real programs wrote. A line ===== was added between the records. */
-const TRACES = 'test/fixtures/traces';
 const consul = sharedConsul();
 
 test('lines keep their level and fields, and split lines are joined, also inside a character', async (t) => {
@@ -142,10 +140,6 @@ for (const signal of ['SIGTERM', 'SIGKILL'])
     t.diagnostic(`${stored.length - lines.length} duplicates`);
   });
 
-const numbered = (name: string, count: number, from = 0) =>
-  Array.from({ length: count }, (_, at) => `${name} ${from + at}`);
-const allWritten = (lines: string[]) => lines.flatMap((line) => written(line));
-
 test('a short pod is collected while the collector is still reading another’s burst', async (t) => {
   const node = await setUp(t, consul().urls);
   await node.write('shop_busy', allWritten(numbered('request', 120_000)));
@@ -241,118 +235,6 @@ test('lines wait in their files while the queue cannot be written', async (t) =>
   await node.reaches('exporter_enqueue_failed_log_records', 1);
   await limitFiles('unlimited');
   assert.deepEqual(new Set(await node.stored('pods', lines.length)), new Set(lines));
-});
-
-test('stack traces join their error, and other lines stay apart', async (t) => {
-  const node = await setUp(t, consul().urls, { multiline: true });
-  const expected = new Map<string, string[]>();
-  for (const name of await readdir(TRACES)) {
-    // An uncaught exception ends its container's file.
-    const records = (await readFile(join(TRACES, name), 'utf8')).slice(0, -1).split('\n=====\n');
-    for (let pod = name.replace('.txt', ''); records.length > 0; pod += '-again') {
-      const crash = records.findIndex((record) => /^(?:Traceback| +\+ Exception Group)/.test(record));
-      expected.set(pod, records.splice(0, crash < 0 ? records.length : crash + 1));
-    }
-  }
-  expected.set('plain', ['one', ' INFO indented', ' INFO again', 'main.run(fast)', 'Error: of its own']);
-  // The other stream writes between the lines of each trace.
-  for (const [pod, records] of expected) {
-    const lines = records.flatMap((record) => record.split('\n'));
-    await node.write(
-      `shop_${pod}`,
-      lines.flatMap((line) => [...written(line, 'stderr'), ...written('ok')]),
-    );
-  }
-  const late = [
-    'WARN slow',
-    'Traceback (most recent call last):\n  File "a.py", line 1, in f\nOSError: late',
-  ];
-  const LATER = '2026-01-31T12:00:07.000000001Z';
-  await node.write('shop_late', [
-    ...written(late[0]),
-    ...late[1].split('\n').flatMap((line) => written(line, 'stdout', LATER)),
-  ]);
-  await node.write('shop_json', allWritten(['{"msg":"whole"}', '  indented']));
-  await node.write('shop_endless', allWritten(['overflow', ...Array(300).fill(`\tat ${'f'.repeat(1000)}`)]));
-  const recordsOf = async (pod: string, q = '') =>
-    (await node.search('pods', `k8s.pod.name:=${pod} ${q}`)).map(({ value }) => JSON.parse(value).message);
-  node.start();
-  for (const [pod, records] of expected) {
-    const stored = await eventually(`the lines of ${pod} are stored`, async () => {
-      const found = await recordsOf(pod, 'log.iostream:stderr');
-      return found.join('\n').length >= records.join('\n').length && found;
-    });
-    assert.deepEqual(stored, records);
-  }
-  assert.equal((await recordsOf('python', 'level:error KeyError')).length, 3);
-  await eventually('a later trace is apart', async () => (await recordsOf('late')).length === 2);
-  assert.deepEqual(
-    (await node.search('pods', 'k8s.pod.name:=late')).map(({ message, time, level }) => [
-      message,
-      time,
-      level,
-    ]),
-    [
-      [late[0], Date.parse(TIME), 'warn'],
-      [late[1], Date.parse(LATER), 'error'],
-    ],
-  );
-  const counts = async () => [(await recordsOf('json')).length, (await recordsOf('endless')).length];
-  await eventually(
-    'JSON stays apart, and a long trace is divided',
-    async () => `${await counts()}` === '2,3',
-  );
-});
-
-test('consecutive traces of Python stay apart, and only the first joins the line before it', async (t) => {
-  const node = await setUp(t, consul().urls, { multiline: true });
-  const trace = (error: string) =>
-    `Traceback (most recent call last):\n  File "a.py", line 1, in f\n${error}`;
-  const link = '\n\nDuring handling of the above exception, another exception occurred:\n\n';
-  const traces = [
-    ...numbered('KeyError:', 3).map(trace),
-    ...numbered('requests.exceptions.ConnectionError:', 3).map(trace),
-    // print(traceback.format_exc()) adds an empty line.
-    ...numbered('Timeout:', 2).map((error) => `${trace(error)}\n`),
-    ...numbered('OSError:', 2).map((error) => trace(error) + link + trace('Exception: again')),
-  ];
-  const expected = { bare: traces, logged: [`ERROR failed\n${traces[0]}`, ...traces.slice(1), 'INFO done'] };
-  for (const [pod, records] of Object.entries(expected))
-    await node.write(`shop_${pod}`, allWritten(records.join('\n').split('\n')));
-  node.start();
-  for (const [pod, records] of Object.entries(expected)) {
-    const stored = await eventually(`the lines of ${pod} are stored`, async () => {
-      const rows = await node.search('pods', `k8s.pod.name:=${pod}`);
-      const found = rows.map(({ value }) => JSON.parse(value).message);
-      return found.join('\n').length >= records.join('\n').length && found;
-    });
-    assert.deepEqual(stored, records);
-  }
-});
-
-test('joining keeps empty lines, and a Java exception without frames takes no logger’s line', async (t) => {
-  const node = await setUp(t, consul().urls, { multiline: true });
-  const spaced = numbered('paid', 72).flatMap((msg) => ['', JSON.stringify({ msg })]);
-  const frameless = [
-    'WARN retrying\njava.net.ConnectException: refused',
-    '2026-01-31 12:00:01 connected',
-    '[main] INFO ready',
-    '{"msg":"ready"}',
-    'ERROR failed\njava.io.IOException: closed\n\tat App.main(App.java:1)',
-  ];
-  await node.write('shop_spaced', allWritten(['', 'starting', ...spaced]));
-  await node.write('shop_json', allWritten(spaced));
-  await node.write('shop_frameless', allWritten(frameless.join('\n').split('\n')));
-  node.start();
-  const recordsOf = (pod: string, lineCount: number) =>
-    eventually(`the lines of ${pod} are stored`, async () => {
-      const rows = await node.search('pods', `k8s.pod.name:=${pod}`);
-      const records = rows.map(({ value }) => JSON.parse(value).message ?? '');
-      return records.join('\n').split('\n').length >= lineCount && records;
-    });
-  for (const [pod, lines] of Object.entries({ json: spaced, spaced: ['', 'starting', ...spaced] }))
-    assert.deepEqual((await recordsOf(pod, lines.length)).join('\n').split('\n').sort(), lines.toSorted());
-  assert.deepEqual((await recordsOf('frameless', 8)).sort(), frameless.sort());
 });
 
 test('Docker’s lines are read through their links, joined, and lose their line break', async (t) => {

@@ -4,8 +4,7 @@ import { readdir, readFile } from 'node:fs/promises';
 import { test } from 'node:test';
 import { parse } from 'yaml';
 import { sharedConsul } from '../support/consul.ts';
-import { eventually } from '../support/eventually.ts';
-import { setUp, TIME, written } from './collector-node.ts';
+import { linesOf, setUp, TIME, textOf, written } from './collector-node.ts';
 
 /**
  * What small programs wrote for good requests, a 503 and an exception, without their start and most frames. A model-labelled line
@@ -24,22 +23,7 @@ const QUERIES = {
   koa: AFTER_PATH,
   nest: 'level:warn',
 };
-const WAIT_MS = 120_000;
 const consul = sharedConsul();
-
-const linesOf = (records: string[]): string[] => records.flatMap((record) => record.split('\n'));
-const textOf = ({ value }): string => JSON.parse(value).message ?? '';
-
-/** Resolves with a pod's rows, once they have as many lines as these records. */
-const rowsOf = (node, pod: string, records: string[]) =>
-  eventually(
-    `the lines of ${pod} are stored`,
-    async () => {
-      const rows = await node.search('pods', `pod:=${pod}`);
-      return linesOf(rows.map(textOf)).length >= linesOf(records).length && rows;
-    },
-    WAIT_MS,
-  );
 
 async function recordsIn(file: string) {
   const parts = (await readFile(`${OUTPUTS}/${file}`, 'utf8')).split(/^===== /m).slice(1);
@@ -65,8 +49,7 @@ test('each event of a framework is a record with its level, and its status can b
   node.start();
   for (const [pod, records] of programs)
     await t.test(pod, async () => {
-      const rows = await rowsOf(
-        node,
+      const rows = await node.rowsOf(
         pod,
         records.map(({ text }) => text),
       );
@@ -75,53 +58,6 @@ test('each event of a framework is a record with its level, and its status can b
         records.map(({ level, text }) => `${level} ${text}`).sort(),
       );
       assert.equal((await node.search('pods', `pod:=${pod} AND ${QUERIES[pod] ?? 'status:503'}`)).length, 1);
-    });
-});
-
-test('indented lines keep their own records and times, unless they are parts of a trace or of data', async (t) => {
-  const node = await setUp(t, consul().urls, {
-    multiline: true,
-    multilineExcludePods: ['shop/raw-*', 'other/*'],
-  });
-  const order = { id: 7, 'sent to': ['a b', { at: null }], paid: true };
-  const pods = {
-    events: [
-      'listening',
-      '  job 1 is done',
-      '  [worker] job 2 is done (3 ms)',
-      ' GET /cart.html 200 in 3ms',
-      '   level=info msg=paid',
-      '    2026-01-31 12:00:00 paid',
-      '    GET /pay 503',
-      '  Error: one\n      at f (/app/a.js:1:1)',
-      '  Error: two\n      at f (/app/a.js:1:1)',
-    ],
-    whole: [
-      ...[1, 2, 4, '\t'].map((indent) => JSON.stringify(order, null, indent)),
-      `orders ${JSON.stringify([1, [], order, 'a b', -1.5], null, 2)}`,
-      'failed {\n  originalError: Error: no basket\n      at f (/app/a.js:1:1),\n  list: [ 1, 2 ]\n}',
-      'settings:\n  ports:\n  - name: the web\n  mode: very fast',
-      'Error: query failed\n  the table is gone\n    at f (/app/a.js:1:1)',
-      "/app/a.py:3: UserWarning: it is old\n  warnings.warn('it is old')",
-      'info: Shop.Web[0]\n      GET /pay 200',
-    ],
-    'raw-0': ['starting', '    deeply indented', '', '\tat App.main(App.java:1)'],
-  };
-  const timeOf = (at: number) => Date.parse(TIME) + 10_000 * at;
-  for (const [pod, records] of Object.entries(pods))
-    for (const [at, record] of records.entries())
-      await node.write(
-        `shop_${pod}`,
-        linesOf([record]).flatMap((line) => written(line, 'stdout', new Date(timeOf(at)).toISOString())),
-      );
-  node.start();
-  for (const [pod, records] of Object.entries(pods))
-    await t.test(pod, async () => {
-      const rows = (await rowsOf(node, pod, records)).sort((one, other) => one.time - other.time);
-      assert.deepEqual(
-        rows.map((row) => [textOf(row), row.time]),
-        records.map((record, at) => [record, timeOf(at)]),
-      );
     });
 });
 

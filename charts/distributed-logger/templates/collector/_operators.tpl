@@ -101,7 +101,7 @@ Takes (list $ false) for the receiver of all lines, and (list $ true) for that o
     - expr: >-
         (resource["k8s.namespace.name"] + "/" + resource["k8s.pod.name"]) matches `^({{ join "|" . | replace "." `\.` | replace "*" ".*" }})\z`
       output: {{ $isFirstLines | ternary "keep-first-lines" "name-reader" }}
-  default: name-as-unrotated
+  default: copy-lines
 {{- end }}
 {{ include "distributed-logger.collectorTraceOperators" . }}
 {{- end }}

@@ -10,12 +10,12 @@ The patterns end with \z, since the Collector expands dollar signs.
 {{- $python := list $chain `(future|task|handle): <` `(Current t|T)hread 0x` `Extension modules: ` `> File "` -}}
 {{- $go := list `goroutine \d+ .*\]:\z` `\[signal SIG` `(panic|[\w/%-]+\.\S+)\((0x|\{|\.\.\.|\)).*\z` `created by \S+\.` `\.\.\.\d+ frames elided` -}}
 {{- $rust := list `stack backtrace:\z` `note: .*RUST_BACKTRACE` `fatal runtime error: stack overflow` -}}
-{{- $node := list `[\]}]\z` `Node\.js v\d` `Require stack:\z` `- /\S+\.[cm]?[jt]s\z` `Emitted 'error' event` `-+ Native stack trace` `\d+: 0x[\da-f]{6}` -}}
+{{- $node := list `[\]}]\z` `(\x1b\[[\d;]*m)+ +at ` `Node\.js v\d` `Require stack:\z` `- /\S+\.[cm]?[jt]s\z` `Emitted 'error' event` `-+ Native stack trace` `\d+: 0x[\da-f]{6}` -}}
 {{- $dotnet := list `--- End of ` -}}
 {{- $php := list `Stack trace:\z` `#\d+ (/\S+\(\d+\): |\[internal function\]|\{main\})` -}}
-{{- $continuation := include "distributed-logger.indentedContinuation" . -}}
 {{- $event := include "distributed-logger.indentedEvent" . -}}
 {{- $stamp := `\x{fdd1}\d{1,19} ` -}}
+{{ include "distributed-logger.overdueOperators" $isText }}
 # The end of a rotated file continues the record that waits under its former name, and must not overtake that. Compressed files stay
 # apart, since several are read at the same time.
 - id: name-as-unrotated
@@ -31,15 +31,15 @@ The patterns end with \z, since the Collector expands dollar signs.
   if: body == "" || body contains "Traceback (" && body matches `^{{ $traceback }}`
   field: body
   value: 'EXPR(body == "" ? "\ufdd2" : "\ufdd1" + string(timestamp.UnixNano()) + " " + body)'
-# Most indented lines, empty lines and the lines above continue a record.
+# Indented lines that are in time, empty lines and the lines above continue a record.
 # The first test only spares the usual lines the second.
 - id: join-traces
   type: recombine
   if: {{ quote $isText }}
   is_first_entry: >-
     body matches `^(\d{4}[-/]\d\d[-/]\d\d[ T]\d\d:|[IWEF]\d{4} )` ||
-    body not matches `^({{ $continuation }}|\x{fdd2}|{{ concat $java $python $go $rust $node $dotnet $php | join "|" }})` ||
-    body matches `^({{ $event }})`
+    body not matches `^(\s|\x{fdd2}|{{ concat $java $python $go $rust $node $dotnet $php | join "|" }})` ||
+    attributes.overdue != "0" || body matches `^({{ $event }})`
   combine_field: body
   force_flush_period: 1s
   max_log_size: 128KiB
@@ -65,13 +65,14 @@ The patterns end with \z, since the Collector expands dollar signs.
 # A record takes one of Python's traces at most, and a trace takes none. The wait includes that of join-traces for the trace's last line.
 # An empty record must not wait, since recombine would drop it.
 # Timers count from the read, so in a collector that is behind, join-traces may pass a record on just before its frames come. It takes those too.
-# So it does if the last line of an exception's message was indented prose, and has got the frames.
+# So it does if the runtime has stalled within an exception's message, and the rest of that has got the frames.
 - id: join-python-trace
   type: recombine
   if: {{ quote $isText }}
   is_first_entry: >-
-    body != "" && body not matches `^(\x{fdd1}|\t| +at |{{ join "|" $java }})` &&
-    !(body startsWith " " && body matches `^.*\n +at ` && body not matches `^({{ $event }})`)
+    attributes.overdue == "0" ?
+    body != "" && body not matches `^(\x{fdd1}|\t| +at |{{ join "|" $java }})` :
+    int(attributes.overdue) > 1e6 || body not matches `\n\s+at ` || body matches `^({{ $event }})`
   combine_field: body
   force_flush_period: 1500ms
   max_log_size: 128KiB
@@ -83,7 +84,7 @@ The patterns end with \z, since the Collector expands dollar signs.
   if: body contains "\n\ufdd1" && body matches `[^\n]\n{{ $stamp }}`
   regex: '(?s)^(?P<before>.*[^\n])\n\x{fdd1}(?P<time>\d{1,19}) (?P<trace>.*)'
 # A logger writes its line and the trace at once. The trace of an uncaught exception begins in the main module.
-# The router passes the two halves on after the rest of their batch, so later lines may be stored before them.
+# The router passes the two halves on apart from the rest of their batch, so they may be stored before or after those lines.
 - id: divide-records
   type: router
   routes:
@@ -103,25 +104,6 @@ The patterns end with \z, since the Collector expands dollar signs.
   field: body
   regex: '{{ $stamp }}'
   replace_with: ""
-{{- end -}}
-
-{{/*
-The indented lines that continue a record. An operator sees one line at a time, and cannot compare two times, so the text decides. A tab or
-four spaces always continue. Programs also indent their ordinary lines by less, so such a line must look like a part of a trace or of data.
-*/}}
-{{- define "distributed-logger.indentedContinuation" -}}
-{{- $frames := list `(at|from|File|thrown in|Caused by:) ` `\.\.\.` `---` `#\d` `\[Previous line` `.*\w\.[a-z]{1,5}:\d` `.*\w\(.*\)\s*\z` -}}
-{{- $data := list `["'{}\])|+^~\x{2500}-\x{257f}]` `\[[\s"'{\[]` `<[\w/?]` `(\S+:|[\w.]+ =)\s` `.*[,;:=({\[]\s*\z` -}}
-{{- $items := list `([-*]|\d+[.)]) ` `\W*\S*\s*\z` -}}
-{{- $colours := `(\x1b\[[\d;]*m)*` -}}
-{{- printf ` {4}| *[\t\f\r]|%s +at | +%s(%s)` $colours $colours (concat $frames $data $items | join "|") -}}
-{{- end -}}
-
-{{/* The indented lines that begin a record all the same: a short level, a date and time, a request, or an exception. .NET indents its messages by six. */}}
-{{- define "distributed-logger.indentedEvent" -}}
-{{- $time := `\[?\d{4}[-/]\d\d[-/]\d\d[ T]\d\d:\S+ ` -}}
-{{- $request := `([<>=x-]{2,3} )?(GET|HEAD|POST|PUT|PATCH|DELETE|OPTIONS) /` -}}
-{{- printf ` +(INFO|WARN) | {1,4}(%s|%s)| {1,2}(([A-Z]\w*)?Error|panic): \w` $time $request -}}
 {{- end -}}
 
 {{/*

@@ -1,0 +1,109 @@
+// Which indented lines the chart's Collector joins. The runtime's times decide, so each test sets them.
+import assert from 'node:assert/strict';
+import { rename } from 'node:fs/promises';
+import { test } from 'node:test';
+import { sharedConsul } from '../support/consul.ts';
+import { linesOf, setUp, textOf, timeAt, written } from './collector-node.ts';
+
+const ORDER = { id: 7, 'sent to': ['a b', { at: null }], paid: true };
+const consul = sharedConsul();
+
+const jobs = (indent: string, count: number) =>
+  Array.from({ length: count }, (_, at) => `${indent}worker: job ${at} is done`);
+
+/** Each record is written at once, and `gapMs` after the one before. */
+const spaced = (records: string[], gapMs: number, startMs = 0): Buffer[] =>
+  records.flatMap((record, at) =>
+    linesOf([record]).flatMap((line) => written(line, 'stdout', timeAt(startMs + at * gapMs))),
+  );
+
+async function assertSpaced(node, pod: string, records: string[], gapMs: number): Promise<void> {
+  const rows = (await node.rowsOf(pod, records)).sort((one, other) => one.time - other.time);
+  assert.deepEqual(
+    rows.map((row) => [textOf(row), row.time]),
+    records.map((record, at) => [record, Date.parse(timeAt(at * gapMs))]),
+  );
+}
+
+test('indented lines keep their own records and times, unless they were written together', async (t) => {
+  const node = await setUp(t, consul().urls, {
+    multiline: true,
+    multilineExcludePods: ['shop/raw-*', 'other/*'],
+  });
+  const slow = {
+    events: [
+      'listening',
+      '  job 1 is done',
+      '\tjob 2 is done (3 ms)',
+      '        level=info msg=paid',
+      '    Error: one\n        at f (/app/a.js:1:1)',
+      '    job 3 is done',
+    ],
+    whole: [
+      `orders ${JSON.stringify([1, [], ORDER, 'a b', -1.5], null, 2)}`,
+      'failed {\n  originalError: Error: no basket\n      at f (/app/a.js:1:1),\n  list: [ 1, 2 ]\n}',
+      'settings:\n  ports:\n  - name: the web\n  mode: very fast',
+      'Error: query failed\n  the table is gone\n  since a while\n    at f (/app/a.js:1:1)',
+      'usage of the tool\n  it takes no flags\n  and prints nothing',
+      "/app/a.py:3: UserWarning: it is old\n  warnings.warn('it is old')",
+      'info: Shop.Web[0]\n      GET /pay 200',
+    ],
+  };
+  const busy = {
+    tab: jobs('\t', 250),
+    // These reach beyond the lines that both readers send.
+    four: jobs('    ', 2100),
+    two: [...jobs('  ', 3), '  a message\n  of two lines', '  the next one'],
+  };
+  const atOnce = {
+    known: [
+      'listening',
+      ' GET /cart.html 200 in 3ms',
+      '    2026-01-31 12:00:00 paid',
+      '  Error: one\n      at f (/app/a.js:1:1)',
+      '  Error: two\n      at f (/app/a.js:1:1)',
+    ],
+    'raw-0': ['starting', '    deeply indented', '', '\tat App.main(App.java:1)'],
+  };
+  const paces = [
+    [slow, 10_000],
+    [busy, 2],
+    [atOnce, 0],
+  ] as const;
+  for (const [pods, gapMs] of paces)
+    for (const [pod, records] of Object.entries(pods))
+      await node.write(`shop_${pod}`, spaced(records, gapMs));
+  node.start();
+  for (const [pods, gapMs] of paces)
+    for (const [pod, records] of Object.entries(pods))
+      await t.test(pod, () => assertSpaced(node, pod, records, gapMs));
+});
+
+test('the other stream’s prose does not divide a trace', async (t) => {
+  const node = await setUp(t, consul().urls, { multiline: true });
+  const trace =
+    'Traceback (most recent call last):\n  File "a.py", line 1, in f\n    pay the cart\nOSError: no';
+  const lines = linesOf([trace]).flatMap((line, at) => [
+    ...written(line, 'stderr', timeAt(10 * at)),
+    ...(at === 1 ? written('  job is done', 'stdout', timeAt(10 * at)) : []),
+  ]);
+  await node.write('shop_web', lines);
+  node.start();
+  const records = ['  job is done', trace];
+  assert.deepEqual((await node.rowsOf('web', records)).map(textOf).sort(), records);
+});
+
+test('indented lines stay apart when they are read in pieces, and a message stays whole after a rotation', async (t) => {
+  const node = await setUp(t, consul().urls, { multiline: true });
+  const before = jobs('\t', 4);
+  await node.write('shop_web', spaced(before.slice(0, 2), 2));
+  node.start();
+  await node.reaches('fileconsumer_open_files', 1);
+  await node.write('shop_web', spaced(before.slice(2), 2, 4));
+  await assertSpaced(node, 'web', before, 2);
+  // The former file's last deadline is for line 5 too.
+  const after = ['sent\n\tone\n\ttwo\n\tthree\n\tfour\n\tfive'];
+  await rename(node.fileOf('shop_web'), `${node.fileOf('shop_web')}.20260131-120000`);
+  await node.write('shop_web', spaced(after, 2, 8));
+  await assertSpaced(node, 'web', [...before, ...after], 2);
+});
