@@ -63,6 +63,8 @@ test('in a block of 0.8.0, only the lines with JSON and the name of the field ar
     'info: served {"path":"/"}',
     'info: served status=503 {"status":200}',
     'the status is 503',
+    'the status is 503 {"path":"/status"}',
+    'patched body={"status":503}',
     '{"level":30,"msg":"got {\\"status\\":503}"}',
   ];
   using one = await indexed(inputsOf(lines), { writtenBy: former });

@@ -34,35 +34,55 @@ const UNKNOWN_VALUES: ColumnLayout = {
   numbers: undefined,
 };
 
-/** By code, 1 for the entries that have an object and these words. */
-function entriesWithObject(block: Indexed, column: Column, words: readonly Word[]): Uint8Array {
+/** What a message shows if it has an embedded field. */
+interface Signs {
+  readonly words: readonly Word[];
+  /** The end of the member's name, or of its parent's. Null if a placeholder may hide it. */
+  readonly nameEnd: RegExp | null;
+}
+
+const OBJECT_AFTER_BLANK = new RegExp(`(?:^|[\\0- ])${OBJECT_START.source}`);
+
+function signsOf(field: string): Signs {
+  // A placeholder may hide a word with a digit, and the message lacks the suffix.
+  const all = wordsOf(field);
+  const words = all.filter(({ hasDigit, text }) => !hasDigit && `_${text}` !== EXTRACTED);
+  const last = all.at(-1);
+  const isShown = last !== undefined && words.includes(last) && fold(field).endsWith(last.text);
+  return { words, nameEnd: isShown ? new RegExp(String.raw`${last.text}(?:"\s*:|\.)`) : null };
+}
+
+const hasSigns = (text: string, { words, nameEnd }: Signs): boolean =>
+  OBJECT_AFTER_BLANK.test(text) &&
+  words.every((word) => text.includes(word.text)) &&
+  (nameEnd?.test(text) ?? true);
+
+/** By code, 1 for the entries that have these signs. */
+function entriesWithObject(block: Indexed, column: Column, signs: Signs): Uint8Array {
   const table = new Uint8Array(column.size);
-  const pageBits = words.reduce((bits, { hash }) => bits & block.locationsOf(hash).pages, -1);
+  const pageBits = signs.words.reduce((bits, { hash }) => bits & block.locationsOf(hash).pages, -1);
   let first = FIRST_ENTRY;
   for (const layout of column.layout.pages) {
     const page = pageBits & pageBit(layout.number) ? block.page(layout) : null;
     if (page !== null && OBJECT_START.test(page.latin1))
-      for (let entry = 0; entry < layout.entries; entry += 1) {
-        const text = fold(page.textOf(entry));
-        if (OBJECT_START.test(text) && words.every((word) => text.includes(word.text)))
-          table[first + entry] = 1;
-      }
+      for (let entry = 0; entry < layout.entries; entry += 1)
+        if (hasSigns(fold(page.textOf(entry)), signs)) table[first + entry] = 1;
     first += layout.entries;
   }
   return table;
 }
 
-/** By row, OVERFLOW if its message may have an object and these words. */
-function rowsWithObject(block: Indexed, words: readonly Word[]): Uint16Array {
+/** By row, OVERFLOW if its message may have these signs. */
+function rowsWithObject(block: Indexed, signs: Signs): Uint16Array {
   const { parts } = block.contents;
   const found = new Uint16Array(block.head.rows);
   for (const column of block.columnsOf('message')) {
-    const table = entriesWithObject(block, column, words);
+    const table = entriesWithObject(block, column, signs);
     if (!column.layout.hasOverflow && !table.includes(1)) continue;
     const { codes } = column;
     for (const [part, from] of parts.entries()) {
       table[OVERFLOW] = Number(
-        words.every(({ hash }) => block.locationsOf(hash).parts?.includes(part) ?? true),
+        signs.words.every(({ hash }) => block.locationsOf(hash).parts?.includes(part) ?? true),
       );
       for (let row = from, to = parts[part + 1] ?? found.length; row < to; row += 1)
         if (table[codes[row] as number] === 1) found[row] = OVERFLOW;
@@ -83,9 +103,7 @@ function dropRows(found: Uint16Array, { codes }: Column, isDropped: (code: numbe
 export function unindexedEmbeddedOf(block: Indexed, field: string): Column | null {
   const rest = block.embeddedColumns.find(({ layout }) => layout.name === EMBEDDED_REST);
   if (block.contents.embedded !== undefined && rest === undefined) return null;
-  // A placeholder may hide a word with a digit, and the message lacks the suffix.
-  const words = wordsOf(field).filter(({ hasDigit, text }) => !hasDigit && `_${text}` !== EXTRACTED);
-  const found = rowsWithObject(block, words);
+  const found = rowsWithObject(block, signsOf(field));
   if (!found.includes(OVERFLOW)) return null;
   if (rest !== undefined) dropRows(found, rest, (code) => code === MISSING);
   const form = block.columns.find(({ layout }) => layout.role === 'recognized' && layout.name === 'form');
