@@ -78,7 +78,7 @@ function paste(input, event) {
   if (ms === null) return;
   event.preventDefault();
   // The end of a period is excluded, but the pasted line belongs in it.
-  input.value = textOf(input === to ? wholeSecondFrom(ms) : ms);
+  input.value = textOf(input === to ? wholeSecondFrom(ms + 1) : ms);
   complain(null, '');
 }
 

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it, type TestContext } from 'node:test';
 import type { Browser, Page } from 'playwright-core';
 import { sharedConsul } from '../support/consul.ts';
+import { eventually } from '../support/eventually.ts';
 import { Loggers } from '../support/loggers.ts';
 import { POD_LOGS, sendDepotLogs, sendPodLogs } from '../support/pod-logs.ts';
 import {
@@ -59,6 +60,11 @@ describe('the Logs view on a laptop', () => {
     await fetch(`${api}/api/v1/topics/mixed/lines`, { method: 'POST', body: LINES.join('\n') });
     await fetch(`${api}/api/v1/topics/spring`, { method: 'PUT' });
     await fetch(`${api}/api/v1/topics/spring/lines`, { method: 'POST', body: SPRING.join('\n') });
+    // On a busy machine, a logger's first list runs out of time, and may lack rows.
+    await eventually('the list of trouble is complete', async () => {
+      const answer = await fetch(`${api}/api/v1/search/trouble?topic=pods`);
+      return (await answer.json()).complete;
+    });
   });
   after(async () => {
     for (const end of ends.reverse()) await end();
@@ -82,6 +88,8 @@ describe('the Logs view on a laptop', () => {
 
   it('shows four rows of trouble and twelve lines, and remembers that the list is folded', async (t) => {
     const page = await open(t);
+    await eventually('the list is complete', () => page.locator('#trouble-note.quiet').isVisible());
+    await page.locator('#log .row').nth(12).waitFor({ state: 'attached' });
     assert.equal(await inSight(page, '#trouble li'), 4);
     assert.ok((await inSight(page, '#log .line')) >= 12);
     await page.locator('#log-range').selectOption('custom');
@@ -90,6 +98,21 @@ describe('the Logs view on a laptop', () => {
     await page.reload();
     await page.getByRole('button', { name: /in trouble/, expanded: false }).waitFor();
     assert.equal(await page.locator('#trouble').isVisible(), false);
+  });
+
+  it('takes the room for the note on an incomplete list from its rows, and not from the lines', async (t) => {
+    const page = await open(t);
+    await page.route('**/search/trouble?*', async (route) => {
+      const json = await (await route.fetch()).json();
+      const checked = `${json.checked} Rows and causes may be missing: time ran out.`;
+      await route.fulfill({ json: { ...json, checked, complete: false } });
+    });
+    await page.reload();
+    await page.locator('#trouble-note.warn').waitFor();
+    await page.locator('#log .row').nth(12).waitFor({ state: 'attached' });
+    assert.equal(await inSight(page, '#trouble li'), 3);
+    assert.ok((await inSight(page, '#log .line')) >= 12);
+    await page.unrouteAll({ behavior: 'wait' });
   });
 
   const openSpring = (t: TestContext, more = '') => open(t, `topic=spring&since=all${more}`, '#levels b');
@@ -133,7 +156,7 @@ describe('the Logs view on a laptop', () => {
     await page.context().grantPermissions(['clipboard-write']);
     for (const [input, text] of [
       [from, 'Firing\nStarted: 2026-01-02 11:07:12 +0100 CET'],
-      [to, SPRING[5].replace('.000', '.250')],
+      [to, SPRING[5]],
     ] as const) {
       await page.evaluate((copied) => navigator.clipboard.writeText(copied), text);
       await input.press('ControlOrMeta+v');
