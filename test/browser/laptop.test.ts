@@ -3,7 +3,6 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it, type TestContext } from 'node:test';
 import type { Browser, Page } from 'playwright-core';
 import { sharedConsul } from '../support/consul.ts';
-import { eventually } from '../support/eventually.ts';
 import { Loggers } from '../support/loggers.ts';
 import { POD_LOGS, sendDepotLogs, sendPodLogs } from '../support/pod-logs.ts';
 import {
@@ -60,11 +59,6 @@ describe('the Logs view on a laptop', () => {
     await fetch(`${api}/api/v1/topics/mixed/lines`, { method: 'POST', body: LINES.join('\n') });
     await fetch(`${api}/api/v1/topics/spring`, { method: 'PUT' });
     await fetch(`${api}/api/v1/topics/spring/lines`, { method: 'POST', body: SPRING.join('\n') });
-    // On a busy machine, a logger's first list runs out of time, and may lack rows.
-    await eventually('the list of trouble is complete', async () => {
-      const answer = await fetch(`${api}/api/v1/search/trouble?topic=pods`);
-      return (await answer.json()).complete;
-    });
   });
   after(async () => {
     for (const end of ends.reverse()) await end();
@@ -86,10 +80,22 @@ describe('the Logs view on a laptop', () => {
   const openMixed = (t: TestContext, query: string) =>
     open(t, `topic=mixed&since=all&q=${query}`, '#log .row');
 
-  it('shows four rows of trouble and twelve lines, and remembers that the list is folded', async (t) => {
-    const page = await open(t);
-    await eventually('the list is complete', () => page.locator('#trouble-note.quiet').isVisible());
+  /** On a busy machine the logger's list may run out of time, so the test decides which note it has. */
+  async function openList(t: TestContext, complete: boolean): Promise<Page> {
+    const page = await open(t, 'topic=mixed&since=all&q=lease', '#log .row');
+    await page.route('**/search/trouble?*', async (route) => {
+      const json = await (await route.fetch()).json();
+      const checked = json.complete ? `${json.checked} Rows and causes may be missing.` : json.checked;
+      await route.fulfill({ json: { ...json, checked: complete ? json.checked : checked, complete } });
+    });
+    await page.goto(`${api}/?topic=pods`);
+    await page.locator('#trouble li').first().waitFor();
     await page.locator('#log .row').nth(12).waitFor({ state: 'attached' });
+    return page;
+  }
+
+  it('shows four rows of trouble and twelve lines, and remembers that the list is folded', async (t) => {
+    const page = await openList(t, true);
     assert.equal(await inSight(page, '#trouble li'), 4);
     assert.ok((await inSight(page, '#log .line')) >= 12);
     await page.locator('#log-range').selectOption('custom');
@@ -98,18 +104,11 @@ describe('the Logs view on a laptop', () => {
     await page.reload();
     await page.getByRole('button', { name: /in trouble/, expanded: false }).waitFor();
     assert.equal(await page.locator('#trouble').isVisible(), false);
+    await page.unrouteAll({ behavior: 'wait' });
   });
 
   it('takes the room for the note on an incomplete list from its rows, and not from the lines', async (t) => {
-    const page = await open(t);
-    await page.route('**/search/trouble?*', async (route) => {
-      const json = await (await route.fetch()).json();
-      const checked = `${json.checked} Rows and causes may be missing: time ran out.`;
-      await route.fulfill({ json: { ...json, checked, complete: false } });
-    });
-    await page.reload();
-    await page.locator('#trouble-note.warn').waitFor();
-    await page.locator('#log .row').nth(12).waitFor({ state: 'attached' });
+    const page = await openList(t, false);
     assert.equal(await inSight(page, '#trouble li'), 3);
     assert.ok((await inSight(page, '#log .line')) >= 12);
     await page.unrouteAll({ behavior: 'wait' });

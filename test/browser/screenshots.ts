@@ -18,6 +18,7 @@ import { openPage, startBrowser } from './browser.ts';
 import { accessLines, javaLines, pinoLines } from './samples.ts';
 
 const SETTLE_MS = 1500;
+const WAIT_MS = 120_000;
 /** For the charts of the Cluster view. */
 const WARM_MS = 40_000;
 const { values, positionals } = parseArgs({ options: { url: { type: 'string' } }, allowPositionals: true });
@@ -44,6 +45,7 @@ async function take(
     { viewport: { width, height: 820 }, colorScheme },
     '#role:visible, #token[open]',
   );
+  page.setDefaultTimeout(WAIT_MS);
   if (await page.locator('#token').isVisible()) {
     await page.locator('#token-value').fill(process.env.DLOG_TOKEN ?? '');
     await page.keyboard.press('Enter');
@@ -53,6 +55,7 @@ async function take(
     await page.locator('#line-fields summary').first().waitFor({ state: 'attached' });
   await page.locator('#trouble[aria-busy=true]').waitFor({ state: 'detached' });
   await sleep(SETTLE_MS);
+  await page.locator('#log-progress').waitFor({ state: 'hidden' });
   const path = join(directory, `${name}.png`);
   await page.screenshot({ path });
   console.log(path);
