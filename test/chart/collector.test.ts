@@ -173,7 +173,7 @@ describe('the collector in the chart', () => {
     // `kubectl apply` copies the object into an annotation.
     assert.ok(JSON.stringify(await withTopics(70)).length < 256 * 1024);
 
-    await assert.rejects(withTopics(450), /a ConfigMap holds 1 MiB: .*collector\.namespaceTopics/);
+    await assert.rejects(withTopics(480), /a ConfigMap holds 1 MiB: .*collector\.namespaceTopics/);
   });
 
   it('gives a user’s own operators every line, as text of uncompressed files', async () => {

@@ -15,7 +15,7 @@
 {{- $text -}}
 {{- end -}}
 
-{{/* The receivers as YAML, with an alias for each repeated list. Otherwise every topic would repeat the operators, and fill the ConfigMap. */}}
+{{/* The receivers as YAML, with an alias for each repeated list or order of files. Otherwise every topic would repeat the operators, and fill the ConfigMap. */}}
 {{- define "distributed-logger.receiversYaml" -}}
 {{- $anchors := dict -}}
 receivers:
@@ -25,14 +25,14 @@ receivers:
   {{- else }}
   {{- range $key, $value := $receiver }}
     {{- $json := toJson $value }}
-    {{- if not (and $value (has $key (list "operators" "include" "exclude")) (kindIs "slice" $value)) }}
+    {{- if not (and $value (has $key (list "operators" "include" "exclude" "ordering_criteria")) (has (kindOf $value) (list "slice" "map"))) }}
     {{- dict $key $value | toYaml | nindent 4 }}
     {{- else if hasKey $anchors $json }}
     {{ $key }}: *{{ get $anchors $json }}
     {{- else }}
     {{- $_ := set $anchors $json (print $key "-" (len $anchors)) }}
     {{ $key }}: &{{ get $anchors $json }}
-    {{- toYaml $value | nindent 4 }}
+    {{- toYaml $value | nindent 6 }}
     {{- end }}
   {{- end }}
   {{- end }}
