@@ -89,7 +89,8 @@ describe('the Logs view on a laptop', () => {
       await route.fulfill({ json: { ...json, checked: complete ? json.checked : checked, complete } });
     });
     await page.goto(`${api}/?topic=pods`);
-    await page.locator('#trouble li').first().waitFor();
+    // A cold logger's first list may have no row at all. The page renews it.
+    await page.locator('#trouble li').first().waitFor({ timeout: 120_000 });
     await page.locator('#log .row').nth(12).waitFor({ state: 'attached' });
     return page;
   }

@@ -70,11 +70,15 @@ export async function setUp(
   await writeFile(join(directory, 'config.yaml'), withoutKubernetes(config, directory, port));
 
   const fileOf = (pod: string, container = 'app') => join(directory, `${pod}_0a-1b`, container, '0.log');
-  const search = async (topic: string, q = '') => {
-    const query = new URLSearchParams({ q, order: 'oldest', limit: '100000' });
+  /** On a busy machine, a search may run out of time before its last row. */
+  const search = async (topic: string, q = '', start: object = { order: 'oldest' }) => {
+    const query = new URLSearchParams({ q, ...start, limit: '100000' });
     const text = await (await fetch(`${logger.api}/api/v1/topics/${topic}/search?${query}`)).text();
-    const rows = text.trim().split('\n');
-    return rows.map((row) => JSON.parse(row)).filter((row) => 'value' in row);
+    const lines = text.trim().split('\n');
+    const rows = lines.map((line) => JSON.parse(line));
+    const { end } = rows.at(-1);
+    const rest = end?.reason === 'timeout' ? await search(topic, q, { cursor: end.cursor }) : [];
+    return [...rows.filter((row) => 'value' in row), ...rest];
   };
   return {
     logger,
