@@ -76,7 +76,7 @@ export class LokiQueries {
       positions,
       // Only a tail has positions. Its handshake must not wait for older records.
       timeoutMs: positions === null ? this.#hurryAtMs - performance.now() : 0,
-      overtimeAtMs: positions === null ? this.#endMs : undefined,
+      overtimeAtMs: this.#endMs,
     } as const;
     return await SearchRun.begin(this.#context.searches, this.#scope, request);
   }

@@ -54,12 +54,15 @@ export async function tail(
   } as const;
   const scope = await scopeOfTenant(request, context.service);
   const left = await context.searchFollowers.enter(reply.raw);
-  const queries = new LokiQueries(context, scope, left);
+  const startMs = performance.now();
+  const queries = new LokiQueries(context, scope, left, startMs);
   queries.requireAllTopics();
   const positions = nowOf(committedIn(scope));
   const limit = given.count('limit', DEFAULT_LIMIT);
-  const newest = await context.lokiQueries.during(reply.raw, () =>
-    queries.entries({ ...logqlRequest, limit }, true, positions, NEWEST_CHARS_MAX),
+  const newest = await context.lokiQueries.during(
+    reply.raw,
+    () => queries.entries({ ...logqlRequest, limit }, true, positions, NEWEST_CHARS_MAX),
+    startMs + context.bounds.searchMs,
   );
   const ws = await accept(request, head);
   // `ws` has sent the answer. This tells the metrics, which count the request when the tail ends.

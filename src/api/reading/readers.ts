@@ -83,8 +83,12 @@ export class Readers {
   }
 
   /** As `enter`, but keeps the place only while `work` runs. */
-  async during<Result>(response: ServerResponse, work: () => Promise<Result>): Promise<Result> {
-    const place = await this.#enter(response);
+  async during<Result>(
+    response: ServerResponse,
+    work: () => Promise<Result>,
+    overtimeAtMs?: number,
+  ): Promise<Result> {
+    const place = await this.#enter(response, overtimeAtMs);
     return await work().finally(place.leave);
   }
 

@@ -1,6 +1,6 @@
 // Searches that outlast a request: their cursors, their places, and the longer time for Loki's API.
 import assert from 'node:assert/strict';
-import { EventEmitter } from 'node:events';
+import { EventEmitter, once } from 'node:events';
 import { test } from 'node:test';
 import { Readers } from '../../../src/api/reading/readers.ts';
 import { claimOf, PausedSearches } from '../../../src/api/search/paused.ts';
@@ -253,6 +253,24 @@ test("Loki's queries leave their places to others after the usual time, and are 
   assert.ok(overtimesMs.every((ms) => ms < 200) && overtimesMs.at(-1) < 0, String(overtimesMs));
   await api.close(60_000);
   await Promise.all(endless);
+});
+
+test('so does the search for the newest lines of a tail', async (t) => {
+  const { api, url, searches } = await startApi(t, { bounds: { searchMs: 200 } });
+  const { mock } = t.mock.method(searches, 'open', async () => ({
+    next: () => new Promise(() => {}),
+    [Symbol.dispose]() {},
+  }));
+  const address = `${url.replace('http', 'ws')}/loki/api/v1/tail?query=${encodeURIComponent('{}')}`;
+  const refused = Array.from({ length: 9 }, () => once(new WebSocket(address), 'error'));
+  await until('all have begun', () => mock.callCount() === 9);
+  const overtimesMs = mock.calls.map(({ arguments: [{ overtimeMs }] }) => overtimeMs);
+  assert.ok(
+    overtimesMs.every((ms) => ms < 200),
+    String(overtimesMs),
+  );
+  await api.close(60_000);
+  await Promise.all(refused);
 });
 
 test('only so many long searches leave their places', async () => {
