@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { rename } from 'node:fs/promises';
 import { test } from 'node:test';
 import { sharedConsul } from '../support/consul.ts';
-import { linesOf, setUp, textOf, timeAt, written } from './collector-node.ts';
+import { linesOf, PART_BYTES, setUp, textOf, timeAt, withLongTimers, written } from './collector-node.ts';
 
 const ORDER = { id: 7, 'sent to': ['a b', { at: null }], paid: true };
 const consul = sharedConsul();
@@ -106,4 +106,23 @@ test('indented lines stay apart when they are read in pieces, and a message stay
   await rename(node.fileOf('shop_web'), `${node.fileOf('shop_web')}.20260131-120000`);
   await node.write('shop_web', spaced(after, 2, 8));
   await assertSpaced(node, 'web', [...before, ...after], 2);
+});
+
+test('lines in several parts leave no copies in memory', async (t) => {
+  // Room for the copies of one read. Beyond it, recombine drops all deadlines, and the jobs would be joined.
+  const withLittleRoom = (config: string) =>
+    withLongTimers(config).replaceAll('max_sources: 100000', 'max_sources: 105');
+  const node = await setUp(t, consul().urls, { multiline: true }, {}, withLittleRoom);
+  const records = [...Array(20).fill('x'.repeat(PART_BYTES + 1)), 'starting\n\tthe jobs', ...jobs('\t', 200)];
+  const asDocker = (line: Buffer): Buffer => {
+    const [, time, tag, text] = /^(\S+) stdout (.) (.*)\n$/.exec(String(line));
+    return Buffer.from(
+      `${JSON.stringify({ log: tag === 'F' ? `${text}\n` : text, stream: 'stdout', time })}\n`,
+    );
+  };
+  node.start();
+  await node.write('shop_cri', spaced(records, 2));
+  await assertSpaced(node, 'cri', records, 2);
+  await node.write('shop_docker', spaced(records, 2).map(asDocker));
+  await assertSpaced(node, 'docker', records, 2);
 });

@@ -12,18 +12,21 @@ No line waits here, and one that finds no deadline is in time. Takes the test fo
 {{- $isProse := printf "body matches `^[ \\t]` && body not matches `^\\s+(%s)`" (concat $frames $data | join "|") -}}
 {{- $file := `trimPrefix(attributes["log.file.path"], "/stderr")` -}}
 {{- $number := `attributes["log.file.record_number"]` -}}
+{{- /* Docker tags no parts, but its 16 KiB have at least so many characters. */ -}}
+{{- $isOnePart := `attributes.logtag != "P" && (attributes.docker == nil || len(body) < 4096)` -}}
 - {id: copy-lines, type: noop, output: [set-deadline, request-deadline]}
 # Prose after prose has a millisecond. After any other line it has a second, as long as join-traces waits.
+# A line in several parts gets no copy. No line would take it, and its attributes would keep the whole first part in memory.
 - id: set-deadline
   type: router
   routes:
-    - expr: {{ quote . }}
+    - expr: {{ printf `%s && %s` . $isOnePart | quote }}
       attributes:
         line: {{ printf `EXPR(%s + string(%s + 1))` $file $number | quote }}
         deadline: {{ printf `EXPR(" " + attributes["log.iostream"] + " " + string(timestamp.UnixMicro() + (%s ? 1000 : 1000000)))` $isProse | quote }}
         is_copy: "true"
       output: clear-deadline-copy
-# The copy stays in memory if its line is the last, or has several parts.
+# The copy stays in memory if its line is the last.
 - {id: clear-deadline-copy, type: add, field: body, value: "", output: pass-deadline}
 - id: request-deadline
   type: router
