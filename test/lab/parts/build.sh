@@ -77,7 +77,7 @@ download_programs() {
 }
 
 compile_programs() {
-  go_build coredns github.com/coredns/coredns
+  go_build coredns .
   # This version is under the MPL. Later ones need modules that are not open source.
   go_build consul github.com/hashicorp/consul '-X github.com/hashicorp/consul/version.GitCommit=lab'
   [ -x "$bin/pause" ] || gcc -O2 -static -o "$bin/pause" "$here/programs/pause.c"
