@@ -353,10 +353,10 @@ export const SUITES: Readonly<Record<string, Suite>> = {
   maintenance: {
     whole: {
       about:
-        "[200 random steps of maintenance](#maintenance), and the manual's steps for a lost Consul quorum",
+        "[200 random steps of maintenance](#maintenance), a deleted Node, and the manual's steps for a lost Consul quorum",
       tier: 'release',
       lane: 'alone',
-      minutes: 60,
+      minutes: 85,
       tools: ['Kubernetes', 'Go'],
     },
     files: 'test/maintenance/*.test.ts',

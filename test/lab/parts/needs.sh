@@ -12,7 +12,7 @@ The lab is for a machine that you can throw away. As root, it
   - creates control groups and mounts, and deletes every network namespace named cni-*, even those of other programs;
   - writes to $cache, $state and the caches of Go and npm,
     and deletes /var/lib/distributed-logger together with the cluster.
-A first install takes roughly 20 minutes on two cores, mostly to compile. Later ones reuse the programs and images.
+A first install takes up to 40 minutes on two slow cores, mostly to compile. Later ones reuse the programs and images.
 TEXT
 }
 
