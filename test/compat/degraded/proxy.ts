@@ -10,9 +10,11 @@ export async function proxyTo(
   const server = createServer(async (incoming, outgoing) => {
     const { method, headers } = incoming;
     const path = await pathOf(incoming);
-    const passed = request(target, { method, path, headers, agent: false }, (answer) =>
-      pipeline(answer, outgoing.writeHead(answer.statusCode, answer.headers), () => {}),
-    );
+    const passed = request(target, { method, path, headers, agent: false }, (answer) => {
+      // `pipeline` throws if the client has left meanwhile.
+      if (outgoing.destroyed) answer.destroy();
+      else pipeline(answer, outgoing.writeHead(answer.statusCode, answer.headers), () => {});
+    });
     passed.on('error', () => outgoing.destroy());
     incoming.pipe(passed);
   });
