@@ -785,7 +785,7 @@ export const SWITCHES: Readonly<Record<string, Switch>> = {
   'rollout.strategy': {
     value: 'OnDelete',
     line: 'type: OnDelete',
-    changes: [LOGGERS, CONSUL, CONSUL_SETTINGS],
+    changes: [LOGGERS, CONSUL],
   },
   // Only with a running release: running.test.ts.
   'rollout.allowDowntime': { value: true, line: null, changes: [] },
