@@ -16,7 +16,7 @@ const DEADLINE_MS = 180_000;
 const RESYNC_MS = 200;
 const TRANSFERS = 40;
 const LOGGERS = ['logger-0', 'logger-1', 'logger-2'];
-const PAUSE_IMAGE = 'registry.k8s.io/pause:3.10';
+const PAUSE_IMAGE = process.env.LAB ? 'localhost/pause:lab' : 'registry.k8s.io/pause:3.10';
 const labels = { app: 'logger' };
 
 const podTemplate = {
