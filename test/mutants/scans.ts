@@ -57,6 +57,12 @@ const FAULTS: Faults = {
     'false',
     scheduler,
   ],
+  'scan: a long search keeps the room of wide ones': [
+    'src/search/host/searches.ts',
+    'isWide && this.#openRanges.areWanted',
+    'false',
+    unit('search/searches'),
+  ],
   'scan: two slices of a search run at once': [
     'src/api/search/run.ts',
     'this.#pending ??=',

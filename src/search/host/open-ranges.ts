@@ -9,15 +9,21 @@ const OPEN_MAX = PARTITIONS_MAX + 2 * WIDE_SEARCHES.partitions;
 
 export class OpenRanges {
   #open = 0;
-  /** Each starts its search if that fits now. The places for searches bound their number. */
-  readonly #waiting = new Set<() => void>();
+  /** Each starts its search if that fits now, and has the time of its arrival. The places for searches bound their number. */
+  readonly #waiting = new Map<() => void, number>();
+
+  /** A search has used up half of its wait. Long searches must end then, or they would have it refused for minutes. */
+  get areWanted(): boolean {
+    const [sinceMs = Number.POSITIVE_INFINITY] = this.#waiting.values();
+    return performance.now() - sinceMs >= WIDE_SEARCHES.waitMs / 2;
+  }
 
   /** Resolves with the function that gives them back, to be called once. Rejects with too-many-requests. */
   take(count: number): Promise<() => void> {
     const { promise, resolve, reject } = Promise.withResolvers<() => void>();
     const giveBack = (): void => {
       this.#open -= count;
-      for (const other of this.#waiting) other();
+      for (const other of this.#waiting.keys()) other();
     };
     const attempt = (): void => {
       if (this.#open + count > OPEN_MAX) return;
@@ -32,7 +38,7 @@ export class OpenRanges {
         'other searches of thousands of topics are running: name fewer topics, or a shorter time';
       reject(new LoggerError('too-many-requests', detail));
     }, WIDE_SEARCHES.waitMs).unref();
-    this.#waiting.add(attempt);
+    this.#waiting.set(attempt, performance.now());
     attempt();
     return promise;
   }

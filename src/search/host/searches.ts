@@ -73,8 +73,8 @@ const TOLD_LINE_TOPICS_MAX = 510;
 const MiB = 1024 * 1024;
 /** Of the logger's memory. The usual memory then holds the summaries of a full volume of the usual size. */
 const SUMMARIES_SHARE = 1 / 16;
-/** The old generation gets the size of the summaries on top. */
-const HEAP_MIB = { old: 88, young: 12 } as const;
+/** The old generation gets the size of the summaries on top. It holds the shares of thread/heap-shares.ts, and the verdicts. */
+const HEAP_MIB = { old: 120, young: 12 } as const;
 const NO_INDEX: IndexState = { sizeBytes: 0, lag: 0, indexed: 0, isIndexing: false, problem: null };
 
 interface Thread {
@@ -182,7 +182,8 @@ export class Searches {
   async open(request: SearchRequest): Promise<OpenSearch> {
     using held = new DisposableStack();
     const { length } = request.ranges;
-    if (length > WIDE_SEARCHES.partitions) held.defer(await this.#openRanges.take(length));
+    const isWide = length > WIDE_SEARCHES.partitions;
+    if (isWide) held.defer(await this.#openRanges.take(length));
     if (this.#isClosed) throw new LoggerError('shutting-down');
     const thread = this.#thread ?? this.#start();
     const { calls } = thread;
@@ -201,7 +202,7 @@ export class Searches {
       this.#wanted.set(partition.topicId, Math.max(this.#wanted.get(partition.topicId) ?? 0, untilMs));
     const kept = held.move();
     return {
-      next: (isLate) => calls.call('next', id, isLate),
+      next: (isLate) => calls.call('next', id, isLate, isWide && this.#openRanges.areWanted),
       aggregation: () => calls.call('aggregation', id),
       [Symbol.dispose]: () => kept.dispose(),
     };

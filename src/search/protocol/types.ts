@@ -313,7 +313,8 @@ export interface EngineCalls {
   addPartitions(partitions: readonly PartitionState[]): Promise<void>;
   /** Rejects with invalid-query. */
   open(id: number, order: SearchRequest): Promise<void>;
-  next(id: number, isLate?: boolean): Promise<Slice>;
+  /** If it `isInTheWay` of another search, a long one rejects with too-many-requests. */
+  next(id: number, isLate?: boolean, isInTheWay?: boolean): Promise<Slice>;
   /** Of what has been searched so far. */
   aggregation(id: number): Promise<Aggregation>;
   close(id: number): Promise<void>;

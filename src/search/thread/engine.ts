@@ -268,8 +268,13 @@ export class Engine implements EngineCalls {
     return search;
   }
 
-  async next(id: number, isLate = false): Promise<Slice> {
+  async next(id: number, isLate = false, isInTheWay = false): Promise<Slice> {
     const { job, collector, readers, isBehind, output } = this.#search(id);
+    if (isInTheWay && job.isLong && !isLate)
+      throw new LoggerError(
+        'too-many-requests',
+        'this long search of thousands of topics has given way to another: name fewer topics, or a shorter time',
+      );
     const work = (): ReturnType<Collector['next']> => {
       const endMs = performance.now() + this.#sliceMs;
       return collector.next(() => performance.now() > endMs, isLate);

@@ -154,3 +154,30 @@ it('searches of all partitions wait for each other, and a narrow one does not', 
   first[Symbol.dispose]();
   (await waiting)[Symbol.dispose]();
 });
+
+it('a long search of all partitions gives way to one that has waited, and may still say what it has found', async (t) => {
+  const { searches, request } = await withOneLine(t);
+  const ranges = Array.from({ length: PARTITIONS_MAX }, () => ({ ...request.ranges[0], high: 0 }));
+  const counting = { ...request, ranges, output: { kind: 'counts', buckets: 1, span: [] } };
+  const now = performance.now.bind(performance);
+  let aheadMs = 0;
+  t.mock.method(performance, 'now', () => now() + aheadMs);
+
+  const limited = await searches.open({ ...counting, patienceMs: 30_000 });
+  const opening = searches.open({ ...counting, overtimeMs: 0 });
+  aheadMs += WIDE_SEARCHES.waitMs / 2;
+  assert.equal((await limited.next()).isDone, true);
+  limited[Symbol.dispose]();
+
+  const long = await opening;
+  const waiting = searches.open(counting);
+  aheadMs += WIDE_SEARCHES.waitMs / 2;
+  // It is long only after some work.
+  await assert.rejects(async () => {
+    for (let slices = 0; slices < 5000; slices += 1) await long.next();
+  }, /has given way/);
+  await long.next(true);
+  assert.equal((await long.aggregation()).matches, 0);
+  long[Symbol.dispose]();
+  (await waiting)[Symbol.dispose]();
+});
