@@ -49,11 +49,17 @@ export function isCritical({ level, values, line }: Entry): boolean {
 export const isEnvelope = ({ names, wrapping, lineFrom, lineTo }: Entry, field: number): boolean =>
   field >= lineTo || (wrapping !== null && field < lineFrom && isOfShipper(wrapping, names[field] as string));
 
+const OWN = '\0own.';
+
+/** The field that gives the same values, but no embedded ones. */
+export const ownField = (field: string): string => (mayBeEmbedded(field) ? OWN + field : field);
+
 /**
  * The names that a field of a query stands for, unless the source has it. Labels, OTLP's attributes and the members of its body need
  * no prefix.
  */
 export function namesFor(field: string): readonly string[] {
+  if (field.startsWith(OWN)) return namesFor(field.slice(OWN.length));
   if (labelOfField(field) !== null) return [];
   const own = field.endsWith(EXTRACTED) ? field.slice(0, -EXTRACTED.length) : '';
   return [

@@ -2,7 +2,7 @@
 // columns, so those are counted for the recent time, and for the history only where that shows failures.
 import type { SearchTrouble } from '../../contract/trouble.ts';
 import { compareTexts, copyOf } from '../aggregate/aggregator.ts';
-import { type CountPlan, SOURCE_STREAM } from './counter.ts';
+import type { CountPlan } from './counter.ts';
 import { CRASHES, ROLLOUTS } from './events.ts';
 import { COMPLAINTS, RECENT_COMPLAINTS } from './floods.ts';
 import { REQUEST_STATUS_FIELDS, requestFloodOf, requestsFromOf } from './requests.ts';
@@ -58,7 +58,7 @@ export class Census {
         add(timeMs, count, 0);
       };
     };
-    const plan = { fields: [SOURCE_STREAM, 'level', 'workload_kind'], bucketOf, adderOf };
+    const plan = { fields: ['stream', 'level', 'workload_kind'], bucketOf, adderOf };
     return this.#scans.count({ query: '', period: history }, plan);
   }
 

@@ -27,6 +27,8 @@ const LAG_MS_MAX = MINUTE_MS;
 /** Of the time that is left, a workload may take this share before the others have had their turn. */
 const TURN_SHARE = 0.25;
 const ROLLOUT_BEFORE_MS = 30 * MINUTE_MS;
+/** Findings that began within this time probably have one cause. */
+const SAME_TROUBLE_MS = 5 * MINUTE_MS;
 /** After so long without any line, the collectors may be what is broken. */
 const STALE_MS = 10 * MINUTE_MS;
 
@@ -141,8 +143,10 @@ export class TroubleSearch implements Collector {
       const finding = yield* suspicion.examine(this.#scans);
       if (finding === null) continue;
       if (finding.ended === undefined) {
+        if (worst?.mayBeKnown && worst.ended === undefined && finding.since < worst.since + SAME_TROUBLE_MS)
+          continue;
         worst = finding;
-        if (!finding.isFading) break;
+        if (!finding.isFading && !finding.mayBeKnown) break;
       } else if (finding.ended >= this.#timeline.period.sinceMs) worst ??= finding;
     }
     if (worst === null) {
@@ -159,7 +163,10 @@ export class TroubleSearch implements Collector {
     if (rollouts !== null) this.#found.set(workload, { ...worst, rollout: rollouts.lastMs });
   }
 
-  #rowOf(workload: Workload, { term, severity: _, isFading: __, ...finding }: Found): TroubleRow {
+  #rowOf(
+    workload: Workload,
+    { term, severity: _, isFading: __, mayBeKnown: ___, ...finding }: Found,
+  ): TroubleRow {
     const shown = this.#workloads.shown(workload);
     const { period } = this.#timeline;
     const orEarlier = this.#timeline.bucketOf(finding.since) === 0;

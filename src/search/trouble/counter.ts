@@ -11,6 +11,7 @@ import { areKnown, type Coded, keysOf, valueAt } from '../summaries/coded.ts';
 import { Selection } from '../summaries/selection.ts';
 import type { Summary } from '../summaries/summary.ts';
 import type { AddCell, BucketOf } from '../summaries/tally.ts';
+import { ruleFieldOf } from './fields.ts';
 
 export type Values = readonly (string | null)[];
 
@@ -25,8 +26,6 @@ export interface Identity {
 export const NAME_FIELDS = ['workload', 'pod', 'service'];
 /** The field `cluster` would also find what a program writes under that name. */
 const PLACE_FIELDS = [labelField('cluster'), 'namespace'];
-/** Likewise for `stream`, which marks Events. */
-export const SOURCE_STREAM = labelField('stream');
 const ABSENT: Coded = { codes: null, values: [null], isComplete: true };
 
 export interface CountPlan {
@@ -43,8 +42,8 @@ export class Counter implements Sink {
   readonly #readers: readonly ((entry: Entry) => readonly string[])[];
 
   constructor(plan: CountPlan) {
-    this.#plan = plan;
-    this.#readers = [...PLACE_FIELDS, ...NAME_FIELDS, ...plan.fields].map(readerOf);
+    this.#plan = { ...plan, fields: plan.fields.map(ruleFieldOf) };
+    this.#readers = [...PLACE_FIELDS, ...NAME_FIELDS, ...this.#plan.fields].map(readerOf);
   }
 
   #adderOf([cluster = null, namespace = null, ...values]: Values, range: Range): AddCell {

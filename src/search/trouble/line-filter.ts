@@ -3,12 +3,13 @@
 import { has } from '../blocks/vectors.ts';
 import { NO, spread, UNSURE, YES } from '../filter/match-mask.ts';
 import { type PatternReader, patternReaderOf } from '../filter/patterns.ts';
-import { queryOf } from '../filter/query.ts';
+import { compileAll } from '../filter/query.ts';
 import type { Period } from '../protocol/types.ts';
 import { parseQuery, type Syntax } from '../query/syntax.ts';
 import type { WalkQuery } from '../scan/block-plan.ts';
 import { dropOutside, isWithin } from '../scan/candidates.ts';
 import { COMPLAINT_WORDS } from './cause.ts';
+import { parseRuleQuery } from './fields.ts';
 
 export interface LineFilter {
   readonly query: string;
@@ -25,7 +26,7 @@ const REQUEST = /[A-Z]{3} {1,8}"?\/|(?:Completed|code|status|HTTP):? /;
 const ERROR_FIELDS = ['err', 'error', 'err.message', 'error.message', 'exception'];
 const NO_ERROR = /^(?:null|<nil>|none|false)$/i;
 /** A dictionary may hide the status behind a placeholder, which only a query can resolve. */
-const HAS_5XX = queryOf('NOT status:* AND message:("500" OR "502" OR "503" OR "504")');
+const HAS_5XX = compileAll(parseRuleQuery('NOT status:* AND message:("500" OR "502" OR "503" OR "504")'), '');
 /** With this term, a summary can still rule a block out, but cannot count it. */
 const NEEDS_ROWS = parseQuery('message:*');
 

@@ -104,9 +104,12 @@ export const requestCauseOf = (request: Line, lines: readonly Line[]): Cause =>
 export const requestsFromOf = ({ period, bucketOf }: Timeline): number =>
   bucketOf(Math.min(period.sinceMs, period.untilMs - HOUR_MS));
 
-export function requestFloodOf({ series }: Workload, timeline: Timeline, mayBeShort = true): Flood | null {
+export function requestFloodOf({ series }: Workload, timeline: Timeline): Flood | null {
   const { failedRequests: bad, requests: all } = series;
-  return bad && all ? floodIn({ bad, all, timeline, areRequests: mayBeShort }, NOISE.other) : null;
+  if (bad === undefined || all === undefined) return null;
+  const latest = floodIn({ bad, all, timeline, areRequests: true }, NOISE.other);
+  // A short outage that has ended must not hide a long flood before it.
+  return latest?.isOngoing ? latest : (floodIn({ bad, all, timeline }, NOISE.other) ?? latest);
 }
 
 /** Selects the 5xx of a workload that has some. */
@@ -127,8 +130,8 @@ export function isSlowStart(
   return !isOngoing && isShort && mostly(lines, ({ example }) => PROBE.test(example.line));
 }
 
-export function failedRequests(workload: Workload, timeline: Timeline, mayBeShort = true): Suspicion | null {
-  const flood = requestFloodOf(workload, timeline, mayBeShort);
+export function failedRequests(workload: Workload, timeline: Timeline): Suspicion | null {
+  const flood = requestFloodOf(workload, timeline);
   if (flood === null) return null;
   const problem = `${grouped(flood.count)}× 5xx, ${percentOf(flood.share)} of requests`;
   const term = failedTermOf(workload);
@@ -139,12 +142,7 @@ export function failedRequests(workload: Workload, timeline: Timeline, mayBeShor
       const period = timeline.periodOf(flood.first, flood.last);
       const lines = yield* scans.newest(LINES_READ, { workload, query: term, period });
       const [request] = lines;
-      if (request === undefined) return null;
-      if (mayBeShort && isSlowStart(flood, lines, timeline)) {
-        // A slow start must not hide the long flood before it.
-        const earlier = failedRequests(workload, timeline, false);
-        return earlier && (yield* earlier.examine(scans));
-      }
+      if (request === undefined || isSlowStart(flood, lines, timeline)) return null;
       const since = yield* beginOf(scans, workload, timeline, flood, { query: term });
       const cause =
         ownCauseOf(lines) ??

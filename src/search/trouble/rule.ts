@@ -11,6 +11,8 @@ export interface Finding
   readonly term?: string;
   /** It may be over, so another finding that goes on takes its place. */
   readonly isFading?: boolean;
+  /** It may be accepted, as a retired service is. So another finding that began later and goes on takes its place. */
+  readonly mayBeKnown?: boolean;
   /** Orders findings of one kind: the worst has the highest. */
   readonly severity: number;
 }

@@ -10,7 +10,8 @@ import type { WalkQuery } from '../scan/block-plan.ts';
 import { TimeSearch } from '../scan/by-time.ts';
 import type { HitMaker } from '../scan/hits.ts';
 import type { WalkParts } from '../scan/walk.ts';
-import { Counter, type CountPlan, SOURCE_STREAM } from './counter.ts';
+import { Counter, type CountPlan } from './counter.ts';
+import { parseRuleQuery } from './fields.ts';
 import { type LineFilter, narrowed } from './line-filter.ts';
 import { type Line, lineOf } from './lines.ts';
 import { Masks } from './masks.ts';
@@ -49,13 +50,6 @@ function selectsParts(syntax: Syntax): boolean {
   return syntax.kind === 'check' || !WORKLOAD_FIELDS.includes(syntax.field);
 }
 
-/** Lets the rules write `stream` for SOURCE_STREAM, so that no line passes for an Event. */
-function withSourceStream(syntax: Syntax): Syntax {
-  if ('operands' in syntax) return { ...syntax, operands: syntax.operands.map(withSourceStream) };
-  if (syntax.kind === 'not') return { ...syntax, operand: withSourceStream(syntax.operand) };
-  return syntax.kind !== 'check' && syntax.field === 'stream' ? { ...syntax, field: SOURCE_STREAM } : syntax;
-}
-
 export class Scans {
   /** Not by their ranges: a walk in the bucket divides its range into new ones. */
   readonly #partitions: ReadonlyMap<PartitionState, WalkParts>;
@@ -89,7 +83,7 @@ export class Scans {
     if (workload?.cluster === null) operands.push(parseQuery('NOT cluster:*'));
     if (!isWhole) operands.unshift(this.#selection);
     const writer: Syntax = { kind: 'and', operands };
-    const content = withSourceStream(parseQuery(text));
+    const content = parseRuleQuery(text);
     const filters = [
       this.#masks.filterOf(`${isWhole ? 'all' : 'selected'} of ${selector}`, writer),
       this.#masks.filterOf(text, content),

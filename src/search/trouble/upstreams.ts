@@ -136,7 +136,7 @@ export const failedUpstreams: Rule = (workload, timeline) => {
       const since = yield* beginOf(scans, workload, timeline, flood, { query: term });
       const problem = `${grouped(flood.count)}× 5xx, ${percentOf(flood.share)} of requests to ${names.join(', ')}`;
       const cause = ownCauseOf(lines) ?? requestCauseOf(request, lines);
-      return { ...draftOf('requests', problem, flood, timeline), term, since, ...cause };
+      return { ...draftOf('requests', problem, flood, timeline), term, since, ...cause, mayBeKnown: true };
     },
   };
 };

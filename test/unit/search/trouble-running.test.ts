@@ -167,13 +167,30 @@ describe('a short outage', () => {
     );
   });
 
-  it('of probes does not hide an earlier, long one', async () => {
-    const story = server('restarted', 1500, 1100)
-      .every(10, 1100, 270, access(200))
-      .every(2, 270, 90, access(503).replace('/cart', '/readyz'))
-      .every(20, 90, 0, access(200));
-    const row = await rowOf(story);
-    assert.deepEqual([row.kind, row.count, ageOf(row.since)], ['requests', 200, 1500]);
+  for (const path of ['/readyz', '/cart'])
+    it(`of ${path} does not hide an earlier, long one`, async () => {
+      const story = server('restarted', 1500, 1100)
+        .every(10, 1100, 270, access(200))
+        .every(2, 270, 90, access(503).replace('/cart', path))
+        .every(20, 90, 0, access(200));
+      const row = await rowOf(story);
+      assert.deepEqual([row.kind, row.count, ageOf(row.since)], ['requests', 200, 1500]);
+    });
+});
+
+describe('a status in JSON within a message', () => {
+  it('makes no request', async () => {
+    const story = app().every(30, 600, 0, 'info: a webhook answered, will retry {"status":503}');
+    assert.deepEqual(await rowsOf(story.every(2, 600, 0, 'info: job done')), []);
+  });
+
+  it('hides no outage, nor its cause', async () => {
+    const refusal = 'error: the provider rejected the key {"status":401}';
+    const story = app()
+      .every(10, 600, 0, lines(access(500), refusal))
+      .every(1, 600, 0, 'info: polled the queue {"status":200}');
+    const { problem, cause } = await rowOf(story);
+    assert.deepEqual([problem, cause], ['60× 5xx, 100% of requests', refusal]);
   });
 });
 
@@ -192,6 +209,15 @@ describe('a service behind an ingress', () => {
       ['20× 5xx, 100% of requests to shop-cart-80', 600, undefined],
     );
     assert.match(row.query, /upstream:="shop-cart-80"/);
+  });
+
+  it('keeps the row beside errors that came with it, but not beside later ones', async () => {
+    const withErrorsSince = (ago: number) =>
+      rowOf(
+        ingress().every(30, 600, 0, proxied('cart', 503)).every(2, ago, 0, 'ERROR no space left on device'),
+      );
+    assert.match((await withErrorsSince(600)).problem, /to shop-cart-80$/);
+    assert.equal((await withErrorsSince(200)).cause, 'ERROR no space left on device');
   });
 
   it('is not if it fails only some, or is hardly asked', async () => {
