@@ -95,12 +95,16 @@ function choiceOf(name, text) {
   return element('div', {}, box, only);
 }
 
+/** The names that the view showed before a group got them. They are fields of the lines. @type {Set<string>} */
+const shownBefore = new Set();
+
 /** A named group gets a column when it enters the query. When it leaves, nothing shows it any more. @param {string} next */
 function groupChangesFor(next) {
   const { q, columns, by, field } = currentView();
   const former = groupNamesIn(q);
   const names = groupNamesIn(next);
-  const stays = (/** @type {string} */ name) => names.includes(name) || !former.includes(name);
+  for (const name of [...columns, ...by, field]) if (!former.includes(name)) shownBefore.add(name);
+  const stays = (/** @type {string} */ name) => names.includes(name) || shownBefore.has(name);
   return {
     columns: [...columns.filter(stays), ...names.filter((name) => !former.includes(name))],
     by: by.filter(stays),

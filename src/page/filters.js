@@ -44,7 +44,9 @@ export function withPicks(query, name, values) {
 /** The loggers recognize a pasted message only before a group of picks, but people type at the end of the box. @param {string} query */
 export function withPicksLast(query) {
   let result = query;
-  for (const [, name = ''] of query.matchAll(PICKS)) {
+  for (const { 0: picks, 1: name = '', index } of query.matchAll(PICKS)) {
+    const mayBeInExpression = query.lastIndexOf('/', index) >= 0 && query.includes('/', index + picks.length);
+    if (mayBeInExpression) continue;
     const found = requiredIn(result, name);
     if (found !== null) result = withPicks(found.rest, name, found.values);
   }

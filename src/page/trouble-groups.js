@@ -11,8 +11,9 @@ const ADDRESS =
   /(?<=\b(?:tcp|to|at|econnrefused|etimedout) |\/\/)(?:[a-z][\w.-]*|\d+(?:\.\d+){3}):\d{2,5}\b/i;
 /** Each pod has its own. */
 const LOOPBACK = /^(?:localhost|127\.)/;
-/** Times, ids and amounts. The group keeps addresses, and numbers that may be a status. */
-const VARYING = /(\b\d+(?:\.\d+){3}\b|(?<![\w.:,])[45]\d\d\b)|\b(?:\d\w*|[\da-f]{8,}\b)/g;
+/** Times, ids and amounts. The group keeps addresses, codes of errors, and numbers that may be a status. */
+const VARYING =
+  /(\b\d+(?:\.\d+){3}\b|(?<![\w.:,])[45]\d\d\b|(?<=(?:[Ee]rror|[Cc]ode|status|errno)[ :=]{1,2}|\b[A-Z]{2,5}-)\d+\b)|\b(?:\d\w*|[\da-f]{8,}\b)/g;
 
 /** Its cause without what differs between workloads that fail alike. @param {TroubleRow} row */
 export const wordingOf = ({ cause = '' }) => cause.replace(VARYING, (_, kept) => kept ?? '0');

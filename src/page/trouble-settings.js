@@ -32,10 +32,11 @@ export function saveSettings(change) {
   document.cookie = `dlog-trouble=${value}; ${ATTRIBUTES}`;
 }
 
-/** An FNV-1a hash. It includes the kind, so a workload with known errors shows again when it crashes. @param {TroubleRow} row */
-export function keyOf({ cluster, namespace, workload, kind }) {
+/** An FNV-1a hash. It includes the kind, so a workload with known errors shows again when it crashes, and a proxy's upstreams. @param {TroubleRow} row */
+export function keyOf({ cluster, namespace, workload, kind, query }) {
+  const names = [cluster, namespace, workload, kind, ...(query.match(/\bupstream:=\S+/g) ?? [])];
   let hash = 0x811c9dc5;
-  for (const byte of new TextEncoder().encode(JSON.stringify([cluster, namespace, workload, kind])))
+  for (const byte of new TextEncoder().encode(JSON.stringify(names)))
     hash = Math.imul(hash ^ byte, 0x01000193);
   return (hash >>> 0).toString(36);
 }

@@ -91,21 +91,21 @@ function headingOf(row: TroubleRow): string {
 const causeLinesOf = ({ cause = 'was not read in time' }: TroubleRow): string[] =>
   cause.split('\n').map((text, at) => `  ${at === 0 ? 'cause' : '     '}  ${text}`);
 
-function linesOf(row: TroubleRow, placeOf?: PlaceOf): string[] {
+function linesOf(row: TroubleRow, placeOf?: PlaceOf, withCause = true): string[] {
   const { example, query } = row;
-  return [headingOf(row), ...causeLinesOf(row), `  query  ${query}${(example && placeOf?.(example)) ?? ''}`];
+  const causes = withCause ? causeLinesOf(row) : [];
+  return [headingOf(row), ...causes, `  query  ${query}${(example && placeOf?.(example)) ?? ''}`];
 }
 
-/** The first workload in full, and a line for each other one. Each wording of their cause is shown once. */
+/** The other workloads are indented below the first. Each wording of their cause is shown once. */
 function groupLinesOf([first, ...others]: readonly TroubleRow[], placeOf?: PlaceOf): string[] {
   if (first === undefined) return [];
   const lines = linesOf(first, placeOf);
   const wordings = new Set([wordingOf(first)]);
   if (others.length > 0) lines.push(`  and ${grouped(others.length)} more with this cause:`);
   for (const row of others) {
-    const causes = wordings.has(wordingOf(row)) ? [] : causeLinesOf(row);
+    lines.push(...linesOf(row, placeOf, !wordings.has(wordingOf(row))).map((text) => `    ${text}`));
     wordings.add(wordingOf(row));
-    lines.push(...[headingOf(row), ...causes].map((text) => `    ${text}`));
   }
   return lines;
 }

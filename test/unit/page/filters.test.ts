@@ -72,6 +72,9 @@ describe('a pick in a query', () => {
       'open /etc/a: denied AND (pod:="a" OR pod:="b")',
     ));
 
+  it('stays where it is within an expression', () =>
+    assert.equal(withPicksLast('/x (a:="1" OR a:="2") y/'), '/x (a:="1" OR a:="2") y/'));
+
   it('has the value that was clicked, whatever it contains', () => {
     const text = fc.string({
       unit: fc.constantFrom('a', ' ', '"', '\\', '(', ')', ' OR ', ' AND ', "'", '/', 'é'),
