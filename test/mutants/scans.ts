@@ -13,6 +13,12 @@ const long = unit('api/search-long');
 
 const FAULTS: Faults = {
   'scan: a stored clock hides a needle': [NEEDLES, 'isStored ? clock', 'false ? clock', sieve],
+  'scan: a page without one text passes all line filters': [
+    'src/search/logql/line-filters.ts',
+    'else if (!stage.isNegated) return NO;',
+    'else return stage.isNegated ? YES : NO;',
+    sieve,
+  ],
   'scan: a colour hides a match': [SIEVE, 'page.contains(cell, one)', 'false', sieve],
   'scan: a run lacks the escape before it': [AUTOMATON, 'start - 2', 'start - 1', sieve],
   'scan: the letter of an escape is in no pair': ['src/search/program.ts', "letters.join('')", "''", sieve],

@@ -27,7 +27,7 @@ export class LiteralSearch {
   filterPage(page: DictionaryPage, firstCode: number, table: Uint8Array, unsure: number): void {
     const literal = this.#literal;
     const { hasPlaceholders, numbers } = this.#column.layout;
-    if (hasPlaceholders && numbers === undefined && literal.needsNumbers) {
+    if (hasPlaceholders && literal.needsNumbers && (numbers === undefined || !literal.mayBeKept)) {
       literal.findRoughly(this.#pattern, page, (entry) => {
         table[entry] = unsure;
       });

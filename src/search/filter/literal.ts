@@ -146,6 +146,11 @@ export class Literal {
     return /\d/.test(this.text);
   }
 
+  /** Whether a kept number may be one of its words. None is a part of a long id. */
+  get mayBeKept(): boolean {
+    return this.#slots.some(({ placeholders }) => placeholders.includes(PLACEHOLDERS.kept));
+  }
+
   /** Whether a phrase may end with its byte `own` beside this one. */
   #boundary(own: number, neighbour = END): number {
     if (!this.#isPhrase || ASCII_LETTERS[own] === 0 || neighbour === END) return YES;

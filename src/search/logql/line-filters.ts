@@ -8,6 +8,7 @@ import { UNLIMITED_STEPS_MAX } from '../filter/pace.ts';
 import { compileAll, type Query } from '../filter/query.ts';
 import type { Stage } from '../protocol/logql.ts';
 import type { Syntax } from '../query/syntax.ts';
+import { isNeedle, type Needle, type Prefilter } from '../records/prefilter.ts';
 import type { Records } from '../records/records.ts';
 import { Compiler, literalsIn } from './stages.ts';
 import { all, any, containing, expressionOf } from './terms.ts';
@@ -69,6 +70,14 @@ function blockFilterOf(stage: LineStage, like: Query): Query['filterBlock'] {
   };
 }
 
+/** Pages have a shorter text too often, and addresses and clocks look like one without a letter. */
+const RARE_CHARS_MIN = 6;
+
+const rareNeedleOf = (prefilter: Prefilter): Needle | null =>
+  isNeedle(prefilter) && prefilter.text.length >= RARE_CHARS_MIN && /[a-z]/.test(prefilter.text)
+    ? prefilter
+    : null;
+
 interface Filter {
   readonly stage: LineStage;
   readonly like: Query;
@@ -77,6 +86,8 @@ interface Filter {
   readonly test: (line: string) => boolean;
   /** The texts, if they can be looked for as bytes. */
   readonly needles: readonly Buffer[] | null;
+  /** Each line with one of the texts has it. A page that lacks it need not be decoded. */
+  readonly rare: Needle | null;
 }
 
 export class LineFilters {
@@ -96,6 +107,7 @@ export class LineFilters {
         inIndex: blockFilterOf(stage, like),
         test: compiler.lineTest(stage),
         needles: isInBytes ? stage.texts.map((text) => Buffer.from(text)) : null,
+        rare: rareNeedleOf(like.prefilter),
       };
     });
     this.#lineBytesMax = UNLIMITED_STEPS_MAX / compiler.cost;
@@ -110,6 +122,12 @@ export class LineFilters {
 
   /** Only a record in another form than the compact one is parsed, and only if its bytes may have a text. */
   verdictAt(records: Records, recordIndex: number): number {
+    let isOpen = false;
+    for (const { stage, rare } of this.#filters) {
+      if (rare === null || !records.isOnPageWithout(recordIndex, rare)) isOpen = true;
+      else if (!stage.isNegated) return NO;
+    }
+    if (!isOpen) return YES;
     if (records.plainBytesAt(recordIndex) > this.#lineBytesMax) return UNSURE;
     const isLine = records.isLineAt(recordIndex);
     let line: string | undefined;

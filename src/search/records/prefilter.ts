@@ -32,7 +32,7 @@ export function allOf(prefilters: readonly Prefilter[]): Prefilter {
   return parts.length > 1 ? { kind: 'all', parts } : (parts[0] ?? true);
 }
 
-const isNeedle = (prefilter: Prefilter): prefilter is Needle =>
+export const isNeedle = (prefilter: Prefilter): prefilter is Needle =>
   typeof prefilter === 'object' && prefilter.kind === 'needle';
 
 /** Bytes with `user:bob` have `bob`, so one pass over them serves for both. */

@@ -12,8 +12,8 @@ import { compactEntryOf, entryOf } from '../fields/parse.ts';
 import type { Reading } from '../fields/reading.ts';
 import { AHEAD_MS_MAX } from '../protocol/types.ts';
 import { ColumnTable } from './column-table.ts';
-import { SEARCHED_BYTES_MAX } from './page.ts';
-import type { Prefilter } from './prefilter.ts';
+import { mayBeInStored, SEARCHED_BYTES_MAX } from './page.ts';
+import type { Needle, Prefilter } from './prefilter.ts';
 import { plainOf, RowTable } from './row-table.ts';
 import { sieveOf } from './sieve.ts';
 import type { Sieve, Table } from './table.ts';
@@ -29,6 +29,7 @@ export class Records implements Disposable {
   readonly #reading: Reading;
   readonly #origins = new Map<LineLabels, Origin | null>();
   #sieves: Table['sieves'];
+  readonly #pageSieves = new Map<Needle, Sieve>();
   #latest: { readonly prefilter: Prefilter; readonly sieve: Sieve } | undefined;
 
   static async of(stored: Buffer, header: BatchHeader, reading: Reading): Promise<Records> {
@@ -231,6 +232,16 @@ export class Records implements Disposable {
     batch.writeInt32BE(0, FIELD.lastOffsetDelta);
     batch.writeInt32BE(1, FIELD.count);
     return batch;
+  }
+
+  /** True only for a compact line whose whole page lacks the needle. It decodes no page. */
+  isOnPageWithout(recordIndex: number, needle: Needle): boolean {
+    let inPage = this.#pageSieves.get(needle);
+    if (inPage === undefined) {
+      inPage = this.#table.pageSieveOf?.((stored) => mayBeInStored(stored, needle)) ?? (() => true);
+      this.#pageSieves.set(needle, inPage);
+    }
+    return !inPage(recordIndex) && this.originAt(recordIndex) !== null;
   }
 
   /** False only if the record cannot match. */

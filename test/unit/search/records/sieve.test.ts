@@ -5,9 +5,10 @@ import { Expression } from '../../../../src/search/expression.ts';
 import { withoutColours } from '../../../../src/search/fields/colours.ts';
 import { entryOf } from '../../../../src/search/fields/parse.ts';
 import { readingOf, USUAL_READING } from '../../../../src/search/fields/reading.ts';
-import { YES } from '../../../../src/search/filter/match-mask.ts';
+import { NO, YES } from '../../../../src/search/filter/match-mask.ts';
 import { queryOf } from '../../../../src/search/filter/query.ts';
 import { valueTestOf } from '../../../../src/search/filter/values.ts';
+import { LineFilters } from '../../../../src/search/logql/line-filters.ts';
 import { mayBeInStored } from '../../../../src/search/records/page.ts';
 import { Records } from '../../../../src/search/records/records.ts';
 import { FORMAT_LINES, NOON_MS } from '../../../support/format-lines.ts';
@@ -111,6 +112,36 @@ test('a negated term accepts a line without parsing it', async (t) => {
   const [records] = await inAllForms(['paid']);
   t.mock.method(records, 'lazyEntryAt', assert.fail);
   assert.equal(queryOf(raw`pod:y -4f2a* -/\b\d{5}\b/`).lines.verdictAt(records, 0, false), YES);
+});
+
+test('line filters decide by a stored page as by its line, and decode none that lacks their text', async (t) => {
+  const filtersOf = (...written: string[]) =>
+    new LineFilters(
+      written.map((one) => ({
+        kind: 'line',
+        syntax: 'text',
+        isNegated: one[0] === '!',
+        texts: [one.slice(1)],
+      })),
+    );
+  for (const [verdict, ...written] of [
+    [YES, '|9:58.123 paid'],
+    [YES, '|paid c0ffee'],
+    [NO, '|PAID C0'],
+    [NO, '!paid'],
+    [YES, '!absent', '|paid'],
+    [NO, '!absent', '!paid'],
+    [NO, '|paid', '|absent'],
+  ])
+    for (const line of ['at 59:58.123 paid c0ffee', 'at 59:58.123 paid c0\u001b[31mffee'])
+      for (const records of await inAllForms([line]))
+        assert.equal(filtersOf(...written).verdictAt(records, 0), verdict, `${written} in ${line}`);
+  const merged = (await inAllForms(['shipped'])).at(-1);
+  t.mock.method(merged, 'plainBytesAt', assert.fail);
+  assert.deepEqual(
+    [filtersOf('|absent').verdictAt(merged, 0), filtersOf('!absent').verdictAt(merged, 0)],
+    [NO, YES],
+  );
 });
 
 test('an expression with millions of states fills a bounded table, and still matches', () => {
