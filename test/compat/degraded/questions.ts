@@ -164,11 +164,29 @@ export function writtenQuestions(versions: readonly Version[]): Question[] {
   return [...ofPrograms, ...OF_LOKI.map(ofLoki)];
 }
 
+/**
+ * A pattern's example is any of its records with the highest level. Among several partitions, every release takes the one that it has
+ * read first, which depends on the order of a bucket's answers. COMMANDS compares the examples of one partition.
+ */
+function withAnyExamples(version: Version, args: readonly string[]): Question {
+  const { name, ask } = ofDlog(version, [...args, '--json']);
+  const withAny = (pattern) => ({ ...pattern, example: { hasLine: pattern.example.line !== '' } });
+  return {
+    name,
+    async ask(api) {
+      const reply = await ask(api);
+      return { ...reply, rows: reply.rows.map((row) => ({ ...row, patterns: row.patterns.map(withAny) })) };
+    },
+  };
+}
+
 /** About the shop's lines. The versions take turns. */
 export const generatedQuestions = (versions: readonly Version[], random: Random, count: number): Question[] =>
-  Array.from({ length: count }, (_, at) =>
-    ofDlog(versions[at % versions.length], generatedSearch(random).args),
-  );
+  Array.from({ length: count }, (_, at) => {
+    const { args } = generatedSearch(random);
+    const showsExamples = args[0] === 'patterns' && !args.includes('--changed');
+    return (showsExamples ? withAnyExamples : ofDlog)(versions[at % versions.length], args);
+  });
 
 /** The exit code of each version's dlog, for commands whose result depends on the state. */
 export async function outcomesOf(versions: readonly Version[], api: string, commands: readonly string[]) {
