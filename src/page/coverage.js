@@ -13,13 +13,14 @@ export const coverageOf = (hints = []) =>
     .map(({ detail }) => detail)
     .join(' ');
 
-/** Such as "40 %, back to 14:02:03". An older logger gives no time. @param {SearchProgress} progress */
-export function reachOf({ searched, total, reachedTime }, isForward = false) {
-  const share = `${Math.floor((100 * searched) / Math.max(1, total))} %`;
-  return reachedTime === undefined
-    ? share
-    : `${share}, ${isForward ? 'up' : 'back'} to ${moment(reachedTime)}`;
-}
+/**
+ * Such as "back to 14:02:03". The share of the records is only for a logger that gives no time, since it includes those outside the period.
+ * @param {SearchProgress} progress
+ */
+export const reachOf = ({ searched, total, reachedTime }, isForward = false) =>
+  reachedTime === undefined
+    ? `${Math.floor((100 * searched) / Math.max(1, total))} %`
+    : `${isForward ? 'up' : 'back'} to ${moment(reachedTime)}`;
 
 /** Why numbers are incomplete. @param {SearchProgress & { cursor?: string, hints?: readonly SearchHint[] }} answer */
 export const shortfallOf = (answer) =>

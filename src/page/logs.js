@@ -154,7 +154,10 @@ async function load(wanted, isResumed = false) {
   let problem = '';
   const stop = () => {
     searching.abort();
-    showEnd(wanted, `you stopped it${wanted.progress ? ` at ${reachOf(wanted.progress, isForward)}` : ''}`);
+    showEnd(
+      wanted,
+      `you stopped it${wanted.progress ? ` after it had searched ${reachOf(wanted.progress, isForward)}` : ''}`,
+    );
     showStopped('Searching', () => load(wanted, true));
     follow(wanted);
   };

@@ -1,6 +1,9 @@
 // How far a long search has got, and the button that stops or continues it. Rows and counts run separately, and share both.
+import { loggerNow } from './api.js';
 import { reachOf } from './coverage.js';
 import { byId, onClick, say } from './dom.js';
+import { currentView } from './navigation.js';
+import { fixedPeriod } from './view.js';
 
 /** @import { SearchProgress } from '../contract/search.ts' */
 /** @typedef {'Searching' | 'Counting'} Work */
@@ -56,5 +59,13 @@ function draw() {
     running.size > 0 ? `${work}… ${progress ? reachOf(progress, isForward) : ''}` : 'Stopped',
   );
   bar.hidden = running.size === 0;
-  bar.value = progress ? progress.searched / Math.max(1, progress.total) : 0;
+  bar.value = progress ? shareOf(progress, isForward) : 0;
+}
+
+/** Of the period, if the view has one: `total` also counts the records outside it. @param {SearchProgress} progress */
+function shareOf({ searched, total, reachedTime }, isForward = false) {
+  const { since, until } = fixedPeriod(currentView(), loggerNow());
+  const [sinceMs, untilMs] = [Date.parse(since), Date.parse(until)];
+  if (reachedTime === undefined || !(sinceMs < untilMs)) return searched / Math.max(1, total);
+  return (isForward ? reachedTime - sinceMs : untilMs - reachedTime) / (untilMs - sinceMs);
 }

@@ -272,7 +272,7 @@ describe('the log on the status page', () => {
       await route.fulfill({ json: { ...(await (await route.fetch()).json()), ...part } });
     });
     await search(page, 'level:error');
-    const reach = `50 %, back to ${new Date(reachedTime).toISOString().slice(0, 19).replace('T', ' ')}`;
+    const reach = `back to ${new Date(reachedTime).toISOString().slice(0, 19).replace('T', ' ')}`;
     await has(page, '#log-reach', [`Counting… ${reach}`]);
     await press(page, 'Stop');
     await has(page, '#levels b', [`At least 3 matches: counted ${reach}`]);
