@@ -98,6 +98,6 @@ export interface CommandContext<Options = unknown> {
   readonly retryLog: RetryLog;
 }
 
-/** Aborts when the user interrupts dlog, or after `--timeout`. */
-export const deadlineOf = ({ invocation, terminal }: CommandContext): AbortSignal =>
-  AbortSignal.any([terminal.signal, deadlineSignal(invocation.timeoutMs)]);
+/** Aborts when the user interrupts dlog, or after `--timeout` and `moreMs`. */
+export const deadlineOf = ({ invocation, terminal }: CommandContext, moreMs = 0): AbortSignal =>
+  AbortSignal.any([terminal.signal, deadlineSignal(invocation.timeoutMs + moreMs)]);

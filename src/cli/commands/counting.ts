@@ -11,6 +11,8 @@ import type { SearchContext } from './matching.ts';
 const COUNTING_SHARE = 0.8;
 /** The loggers' limit for one request. */
 const REQUEST_MAX_MS = 30_000;
+/** A logger that waits for a slow bucket answers just after that limit, which is also the default of --timeout. */
+const LATE_ANSWER_MS = 5000;
 /** A continued count gives way to other work. Only in this time does it surely cover as much as one whole request. */
 const CONTINUED_MIN_MS = 4 * REQUEST_MAX_MS;
 
@@ -47,7 +49,8 @@ export async function countToEnd<Answer extends Tally>(
   const beginsShort = !beginsLong && terminal.progress !== null && limitMs >= CONTINUED_MIN_MS;
   try {
     const { cursor: _cursor, ...answer } = await continued(
-      (step) => ask({ ...(isTimeoutGiven ? whole : requestOf(context)), ...step }),
+      (step) =>
+        ask({ ...whole, ...(!isTimeoutGiven && { signal: deadlineOf(context, LATE_ANSWER_MS) }), ...step }),
       {
         firstMs: beginsShort ? FIRST_STEP_MS : stepMaxMs,
         stepMaxMs,
