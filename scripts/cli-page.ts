@@ -74,7 +74,7 @@ ${helpOf(dlog)}\`\`\`
 
 Options may stand before or after the command.
 
-Searches, counts and statistics go on for as long as they advance, with a progress bar on a terminal. \`--timeout\` limits the wait for each answer, also while the logger has too many long searches.
+Searches, counts and statistics go on for as long as they advance, with a progress bar on a terminal. \`--timeout\` limits the wait for each answer, also while the logger has too many long searches. If you give none, a count waits 5 s longer than the default.
 If you give it, it also limits a whole count or statistic: \`dlog\` then prints the numbers so far, and exits with 69. In \`dlog mcp\` and \`dlog trouble\` it always does.
 With a \`--timeout\` below 150 s, the bar of a count appears only after its first request.
 
