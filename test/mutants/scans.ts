@@ -69,12 +69,6 @@ const FAULTS: Faults = {
     'false',
     unit('search/searches'),
   ],
-  'scan: hints outlast the wait of dlog': [
-    'src/api/search/routes.ts',
-    'run.isDone ? HINTS_MS',
-    'true ? HINTS_MS',
-    long,
-  ],
   'scan: two slices of a search run at once': [
     'src/api/search/run.ts',
     'this.#pending ??=',

@@ -37,8 +37,6 @@ import { troubleHandlerOf } from './trouble.ts';
 
 /** The work for hints is bounded. This limits the wait for them on a busy logger. */
 const HINTS_MS = 8000;
-/** How long after its timeout an unfinished aggregation waits for them. dlog leaves a fifth of its time for the answer, and then gives up. */
-const LATE_HINTS_MS = 2000;
 
 export function searchRoutes(app: FastifyInstance, context: ApiContext): void {
   const { service, bounds } = context;
@@ -103,11 +101,9 @@ async function aggregation(
   const answer = await run.aggregation();
   const isEmpty = 'matches' in answer && answer.matches === 0;
   const goesOn = claim !== null && !run.isDone && !left.aborted;
-  const hintsMs = run.isDone ? HINTS_MS : Math.ceil(endMs + LATE_HINTS_MS - performance.now());
-  const found =
-    goesOn || hintsMs <= 0
-      ? {}
-      : await hintsOf(context.searches, scope, wanted, isEmpty, within(hintsMs, inTime));
+  const found = goesOn
+    ? {}
+    : await hintsOf(context.searches, scope, wanted, isEmpty, within(HINTS_MS, inTime));
   throwIfRevoked(inTime);
   const hints = withScopeHints(allHints(coverage, found), scope, wanted.query, context.service);
   if (goesOn) {

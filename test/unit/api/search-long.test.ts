@@ -2,7 +2,6 @@
 import assert from 'node:assert/strict';
 import { EventEmitter, once } from 'node:events';
 import { test } from 'node:test';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { Readers } from '../../../src/api/reading/readers.ts';
 import { claimOf, PausedSearches } from '../../../src/api/search/paused.ts';
 import { SearchRun } from '../../../src/api/search/run.ts';
@@ -88,21 +87,6 @@ test('each aggregation reaches with its cursor what one request finds', async (t
   const elsewhere = await get(`/api/v1/search/counts?cursor=${CURSOR}`);
   assert.deepEqual([elsewhere.matches, elsewhere.complete], [180, true]);
   assert.equal((await get('/api/v1/search/counts?cursor=n1')).code, 'invalid-request');
-});
-
-test('an aggregation whose time is up does not wait long for hints, or dlog would give up', async (t) => {
-  const { get, opens } = await slowApi(t);
-  const found = { hits: [], readBytes: 0, isDone: false };
-  opens.mockImplementation(async ({ output }) => ({
-    next: () => (output.kind === 'hints' ? new Promise(() => {}) : sleep(5, found)),
-    aggregation: async () => ({ matches: 0, hints: [] }),
-    [Symbol.dispose]() {},
-  }));
-  const { mock: limits } = t.mock.method(AbortSignal, 'timeout');
-  const { complete, cursor } = await get('/api/v1/search/counts?q=absent&timeout=1ms');
-  assert.deepEqual([complete, typeof cursor], [false, 'string']);
-  const [hintsMs] = limits.calls.at(-1).arguments;
-  assert.ok(hintsMs <= 2000, `${hintsMs} ms`);
 });
 
 test('a slice that outlasts its request is taken by the next one', async (t) => {
