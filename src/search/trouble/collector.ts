@@ -147,6 +147,8 @@ export class TroubleSearch implements Collector {
           continue;
         worst = finding;
         if (!finding.isFading && !finding.mayBeKnown) break;
+        // The later rules may be cut short.
+        if (finding.mayBeKnown) this.#found.set(workload, finding);
       } else if (finding.ended >= this.#timeline.period.sinceMs) worst ??= finding;
     }
     if (worst === null) {
