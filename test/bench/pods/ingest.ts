@@ -1,14 +1,13 @@
 // The processor time of storing and indexing pods' lines, in small requests and in large ones, beside VictoriaLogs.
 import { mkdtempDisposableSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { setImmediate } from 'node:timers/promises';
 import { findVictoriaLogs } from '../../../scripts/tools/victoria-logs.ts';
 import type { Report } from '../reports.ts';
 import { startVictoriaLogs } from '../search/victoria-logs.ts';
 import { sum } from '../search/work.ts';
 import { shown } from '../table.ts';
 import { peakMiB } from '../usage.ts';
-import { requestOf, send } from './requests.ts';
+import { requestsForBoth, send } from './requests.ts';
 import { BY_NAMESPACE, ingest, startLoggers } from './store.ts';
 import { FULL_POLL_MS, type TextOptions, textName, Workload } from './workload.ts';
 
@@ -35,13 +34,7 @@ const plainBytesOf = (request: Buffer): number => request.readUInt32LE(request.l
 
 async function bothSides(program: string, options: TextOptions) {
   const workload = new Workload(options);
-  const ours: Buffer[] = [];
-  const theirs: Buffer[] = [];
-  for (const poll of workload.polls(options.megabytes)) {
-    ours.push(requestOf(poll));
-    theirs.push(requestOf(poll, true));
-    await setImmediate(); // as in requestsOf
-  }
+  const { ours, theirs } = await requestsForBoth(workload.polls(options.megabytes));
   return {
     requestLines: workload.lines / ours.length,
     requestBytes: sum(ours.map(plainBytesOf)) / ours.length,

@@ -69,6 +69,17 @@ export async function requestsOf(polls: Iterable<Poll>): Promise<Buffer[]> {
   return requests;
 }
 
+/** The same polls for a logger and for VictoriaLogs. */
+export async function requestsForBoth(polls: Iterable<Poll>): Promise<{ ours: Buffer[]; theirs: Buffer[] }> {
+  const [ours, theirs]: Buffer[][] = [[], []];
+  for (const poll of polls) {
+    ours.push(requestOf(poll));
+    theirs.push(requestOf(poll, true));
+    await setImmediate(); // as in requestsOf
+  }
+  return { ours, theirs };
+}
+
 /** As fast as they are answered, or at a fixed rate. */
 export async function send(
   url: string,

@@ -1,7 +1,6 @@
 // Questions that the index cannot decide, beside 0.8.0 and VictoriaLogs, and what a whole screen of one costs.
 import { mkdtempDisposableSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { setImmediate } from 'node:timers/promises';
 import { findVictoriaLogs } from '../../../scripts/tools/victoria-logs.ts';
 import { aggregate, newestRows } from '../../support/full-volume.ts';
 import { release } from '../../support/releases.ts';
@@ -10,7 +9,7 @@ import { startVictoriaLogs } from '../search/victoria-logs.ts';
 import { type Ask, sum, type Timed, TimeLimitError, timedInTurns, unasked } from '../search/work.ts';
 import { shown } from '../table.ts';
 import { differing, isWhole, loggerAt, peerAt } from './questions.ts';
-import { requestOf, send } from './requests.ts';
+import { requestsForBoth, send } from './requests.ts';
 import { ALL_TOPICS, BY_NAMESPACE, ingest, startLoggers } from './store.ts';
 import { type Terms, termsOf } from './terms.ts';
 import { FULL_POLL_MS, type TextOptions, textName, Workload } from './workload.ts';
@@ -80,13 +79,7 @@ async function screen(api: string, query: Record<string, string>): Promise<numbe
 /** The requests of a collector for the loggers and for VictoriaLogs, and what to search for in them. */
 async function textOf(options: TextOptions) {
   const workload = new Workload(options);
-  const ours: Buffer[] = [];
-  const theirs: Buffer[] = [];
-  for (const poll of workload.polls(options.megabytes)) {
-    ours.push(requestOf(poll));
-    theirs.push(requestOf(poll, true));
-    await setImmediate(); // as in requestsOf
-  }
+  const { ours, theirs } = await requestsForBoth(workload.polls(options.megabytes));
   return { ours, theirs, terms: termsOf(workload, options), textBytes: workload.textBytes };
 }
 

@@ -1,7 +1,6 @@
 // A week of pods' logs from the collector, and the questions of the page and of Grafana, beside VictoriaLogs.
 import { mkdtempDisposableSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { setImmediate } from 'node:timers/promises';
 import { findVictoriaLogs } from '../../../scripts/tools/victoria-logs.ts';
 import type { Report } from '../reports.ts';
 import { appendsBeside } from '../search/loggers.ts';
@@ -10,7 +9,7 @@ import { allTimed, sum } from '../search/work.ts';
 import { type Row, shown } from '../table.ts';
 import { peakMiB } from '../usage.ts';
 import { differing, loggerAsks, peerAsks } from './questions.ts';
-import { requestOf, send } from './requests.ts';
+import { requestsForBoth, send } from './requests.ts';
 import { ALL_TOPICS, BY_NAMESPACE, ingest, startLoggers } from './store.ts';
 import { type Terms, termsOf } from './terms.ts';
 import { type TextOptions, textName, Workload } from './workload.ts';
@@ -41,12 +40,7 @@ export async function search(text: TextOptions, seconds: number) {
   const options = { ...text, isWeek: true };
   const program = await findVictoriaLogs();
   const workload = new Workload(options);
-  const [ours, theirs]: Buffer[][] = [[], []];
-  for (const poll of workload.polls(options.megabytes)) {
-    ours.push(requestOf(poll));
-    theirs.push(requestOf(poll, true));
-    await setImmediate(); // as in requestsOf
-  }
+  const { ours, theirs } = await requestsForBoth(workload.polls(options.megabytes));
   const terms = termsOf(workload, options);
   const own = await oneLogger(ours, terms, seconds);
   const peer = await victoriaLogs(program, theirs, terms);

@@ -21,6 +21,8 @@ const COSTLY = { q: String.raw`/^\S+ \S+$/`, topic: 'pods.team-1*' };
 const REINDEXED_TOPIC = 'pods.team-0';
 /** Of CPU time. Before that, a scan counts as a short search itself. */
 const AGED_MS = 500;
+/** The first request of a scan has no cursor. */
+const STEP_MS = 2000;
 const PATIENCE_MS = 1_200_000;
 
 const CASES = [
@@ -33,7 +35,7 @@ const CASES = [
 /** Begins again at its end. */
 async function scan(api: string, isContinued: boolean, signal: AbortSignal): Promise<void> {
   while (!signal.aborted) {
-    const asked = { ...unasked(COSTLY), timeout: isContinued ? '2s' : '30s' };
+    const asked = { ...unasked(COSTLY), timeout: isContinued ? `${STEP_MS}ms` : '30s' };
     let { cursor } = await aggregate(api, 'counts', asked);
     while (isContinued && cursor !== undefined && !signal.aborted)
       ({ cursor } = await aggregate(api, 'counts', { ...asked, cursor }));
@@ -60,8 +62,9 @@ async function reindexingMs({ api, pid }: LoggerProcess, zone: string): Promise<
 async function beside(logger: LoggerProcess, { name, scans, isContinued }, zone: string) {
   const { api, pid } = logger;
   const over = new AbortController();
-  const agedMs = threadsMs(pid) + scans * AGED_MS;
   const scanning = Promise.all(Array.from({ length: scans }, () => scan(api, isContinued, over.signal)));
+  if (isContinued) await sleep(2 * STEP_MS);
+  const agedMs = threadsMs(pid) + scans * AGED_MS;
   await eventually('the scans have aged', () => threadsMs(pid) >= agedMs, PATIENCE_MS);
   const newest = await timed(async () => (await newestRows(api)).rows.length, pid);
   // Beside a scan without a cursor, the indexer gets too little to finish.
@@ -99,6 +102,6 @@ export function neighboursReport({ text, textBytes, cases }: Awaited<ReturnType<
       'the newest 100 ÷ alone': newestMs / alone.newestMs,
       'indexing ÷ alone': indexingMs && indexingMs / alone.indexingMs,
     })),
-    method: `One logger holds ${shown(textBytes / 1e6)} MB of ${text}. The scans parse each line. Times are all CPU time of the logger until the work is done, including that of the scans.`,
+    method: `One logger holds ${shown(textBytes / 1e6)} MB of ${text}. The scans parse each line, and those with a cursor are past their first request. Times are all CPU time of the logger until the work is done, including that of the scans.`,
   };
 }
