@@ -1,12 +1,12 @@
 // `npm run test:soak -- --worst-cases`: the cases of `npm run bench -- worst-case --bucket` in a row, against the README's
 // install. The benchmark sees only resident memory. A container's limit also counts the buffers of its sockets and unwritten pages.
 import assert from 'node:assert/strict';
-import { readFileSync, writeFileSync } from 'node:fs';
 import { CASES } from '../../bench/worst-case/cases.ts';
 import { runsOf, Target, type WorstCase, wrongAnswers } from '../../bench/worst-case/target.ts';
 import { eventually } from '../../support/cluster.ts';
 import { API_PORT, KAFKA_PORT, RECOVERY_MS } from '../../support/kube-stack.ts';
 import type { Arena, Placed } from '../arena.ts';
+import { ContainerMemory } from './container-memory.ts';
 import { Containers } from './containers.ts';
 import { install } from './install.ts';
 
@@ -56,6 +56,7 @@ async function sendCases(arena: Arena, cases: readonly WorstCase[]): Promise<voi
   const containers = new Containers();
   const loggers = await arena.loggers();
   const pids = await Promise.all(loggers.map(({ name }) => arena.pid(name, 'logger')));
+  using memory = new ContainerMemory(pids);
   const target = new Target(arena.stack.token);
   const aim = async (): Promise<number> => {
     const { address, epoch } = await settledLeader(arena, loggers);
@@ -71,7 +72,7 @@ async function sendCases(arena: Arena, cases: readonly WorstCase[]): Promise<voi
       const outcomes = await sendAll();
       return { outcomes, epoch: await aim() };
     }).finally(async () => containers.check(await arena.namespace.pods('')));
-    const peakMiB = Math.max(...pids.map(takePeakMiB));
+    const peakMiB = memory.takePeakMiB();
     mostMiB = Math.max(mostMiB, peakMiB);
     const problems = wrongAnswers({ ...one, expects: one.expectsWithToken ?? one.expects }, runs).map(
       (problem) => `${one.name}: ${problem}`,
@@ -84,7 +85,9 @@ async function sendCases(arena: Arena, cases: readonly WorstCase[]): Promise<voi
       ...problems,
     );
   }
-  console.log(`${cases.length} cases, at most ${mostMiB} MiB; no container ran out of memory, or ended`);
+  console.log(
+    `${cases.length} cases, at most ${mostMiB} MiB without the page cache; no container ran out of memory, or ended`,
+  );
   assert.deepEqual(wrong, []);
 }
 
@@ -100,10 +103,3 @@ const settledLeader = (
     }
     return undefined;
   });
-
-/** The peak of the resident memory since the last call. Writing 5 to clear_refs resets it: see proc(5). */
-function takePeakMiB(pid: number): number {
-  const peakKiB = Number(/VmHWM:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1]);
-  writeFileSync(`/proc/${pid}/clear_refs`, '5');
-  return Math.round(peakKiB / 1024);
-}
