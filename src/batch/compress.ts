@@ -3,7 +3,8 @@ import { promisify } from 'node:util';
 import { constants, type ZstdOptions, zstdCompress, zstdCompressSync } from 'node:zlib';
 import { crc32c } from '@node-rs/crc32';
 import { free } from '../lib/buffers.ts';
-import { declaredBytes, EMPTY_FRAME, paramsOf, type Tuning, zstdIfSmall, zstdInThread } from '../lib/zstd.ts';
+import { EMPTY_FRAME, paramsOf, type Tuning, zstdIfSmall, zstdInThread } from '../lib/zstd.ts';
+import { declaredBytes } from '../lib/zstd-frame.ts';
 import { codecAt, FIELD, HEADER_SIZE_BYTES } from './batch.ts';
 import { CODEC } from './compression.ts';
 

@@ -15,7 +15,8 @@ import {
   zstdDecompressSync,
 } from 'node:zlib';
 import { inTurns, type Steps } from '../lib/turns.ts';
-import { declaredBytes, EMPTY_FRAME, unzstdExactly } from '../lib/zstd.ts';
+import { EMPTY_FRAME, unzstdExactly } from '../lib/zstd.ts';
+import { declaredBytes, firstFrame } from '../lib/zstd-frame.ts';
 import type { Block } from './blocks.ts';
 import { checkLz4Frame, lz4Blocks } from './lz4.ts';
 import { snappyBlocks } from './snappy.ts';
@@ -65,17 +66,17 @@ export function decompress(
     case CODEC.lz4:
       return inTurns(decodeLz4Frame(bytes, maxBytes, origin));
     case CODEC.zstd:
-      return (
-        (origin === 'log' && unzstdIfSmall(bytes, maxBytes)) ||
-        inflate(ZSTD, bytes, maxBytes, origin, chunkBytes)
-      );
+      if (origin === 'client') return unzstdOneFrame(bytes, maxBytes, chunkBytes);
+      return unzstdIfSmall(bytes, maxBytes) ?? inflate(ZSTD, bytes, maxBytes, origin, chunkBytes);
     default:
       throw new RangeError(`codec ${codec} is unknown`);
   }
 }
 
-// gzip and zstd, by Node's zlib. It ignores what follows the first zstd frame, and bytes after gzip's end; clients would
-// read them, or fail. So a batch must be exactly one frame.
+// gzip and zstd, by Node's zlib. It ignores bytes after the end; clients would read them, or fail. So a client's batch must be exactly
+// one frame. The log may have batches of several zstd frames, which 0.8.0 accepts on Node 24.24.
+
+const notOneFrame = (): RangeError => new RangeError('it is not exactly one compressed frame');
 
 /** What zlib returns with the option `info`. */
 interface Inflated {
@@ -118,6 +119,15 @@ function unzstdIfSmall(frame: Buffer, maxBytes: number): Buffer | null {
   return sizeBytes !== null && sizeBytes <= maxBytes ? unzstdExactly(frame, sizeBytes) : null;
 }
 
+function unzstdOneFrame(bytes: Buffer, maxBytes: number, chunkBytes: number): Buffer | Promise<Buffer> {
+  const inflateIfAll = (frame: Buffer): Buffer | Promise<Buffer> => {
+    if (frame.length < bytes.length) throw notOneFrame();
+    return inflate(ZSTD, frame, maxBytes, 'client', chunkBytes);
+  };
+  const frame = inTurns(firstFrame(bytes));
+  return frame instanceof Promise ? frame.then(inflateIfAll) : inflateIfAll(frame);
+}
+
 function inflate(
   inflater: Inflater,
   bytes: Buffer,
@@ -128,8 +138,7 @@ function inflate(
   const checked = (result: unknown): Buffer => {
     const inflated = result as Inflated;
     const hasRest = origin === 'client' && inflated.engine.bytesWritten !== bytes.length;
-    if (hasRest || !inflater.isWhole(bytes, inflated))
-      throw new RangeError('it is not exactly one compressed frame');
+    if (hasRest || !inflater.isWhole(bytes, inflated)) throw notOneFrame();
     return inflated.buffer;
   };
   const inline = bytes.length > INLINE_MAX_BYTES ? null : inflateInline(inflater, bytes, maxBytes);

@@ -24,14 +24,6 @@ export const EMPTY_FRAME = Buffer.from('28b52ffd2000010000', 'hex');
 
 let context: Context | null = null;
 
-/** The size of the content, if a zstd frame without a dictionary gives it in two or four bytes (RFC 8878, 3.1.1.1). */
-export function declaredBytes(frame: Buffer): number | null {
-  const descriptor = frame[4] ?? 0;
-  const at = descriptor & 0x20 ? 5 : 6;
-  if ((descriptor & 0xc3) === 0x40 && frame.length >= at + 2) return 256 + frame.readUInt16LE(at);
-  return (descriptor & 0xc3) === 0x80 && frame.length >= at + 4 ? frame.readUInt32LE(at) : null;
-}
-
 /** False unless all of `frame` fills `target` from `at` on, except for its last byte. That byte shows a frame that is longer. */
 export function unzstdInto(frame: Buffer, target: Buffer, at: number): boolean {
   context ??= createZstdDecompress().on('error', () => {});

@@ -24,6 +24,7 @@ import { settings } from './targets/settings.ts';
 import { sieve } from './targets/sieve.ts';
 import { subscriptions } from './targets/subscriptions.ts';
 import { tls } from './targets/tls/tls.ts';
+import { zstdFrames } from './targets/zstd-frames.ts';
 
 export const TARGETS: readonly AnyTarget[] = [
   config,
@@ -31,6 +32,7 @@ export const TARGETS: readonly AnyTarget[] = [
   files,
   merged,
   columns,
+  zstdFrames,
   http,
   json,
   lines,

@@ -16,6 +16,7 @@ import { type ErrorCode, LoggerError, messageOf } from '../../errors.ts';
 import { COPIED_AT_ONCE_MAX_BYTES, concatInSteps, free } from '../../lib/buffers.ts';
 import { queueOf } from '../../lib/queues.ts';
 import { inTurns } from '../../lib/turns.ts';
+import { firstFrame } from '../../lib/zstd-frame.ts';
 import type { ArrivingTicket } from '../../service/index.ts';
 
 export interface BodyLimit {
@@ -294,17 +295,17 @@ export function codingOf(headers: IncomingHttpHeaders): Coding {
 }
 
 /**
- * Decodes a complete body, in chunks. By RFC 8878, 3.1, zstd frames may follow each other, but the decoder of Node 24.21 ends after a
- * frame, without an error, if the next one begins in the same chunk. So the decoder gets the whole body at once, and another one continues
- * where it ended. Decoding chunks as they arrive would make the result depend on how the network splits the body.
+ * Decodes a complete body, in chunks. By RFC 8878, 3.1, zstd frames may follow each other. Each gets a decoder of its own, since one decoder's
+ * result would depend on the version of Node, and on how the network splits the body.
  */
 async function* decoded(body: Buffer, coding: Exclude<Coding, 'identity'>): AsyncGenerator<Buffer, void> {
   let rest = body;
   for (let frame = 1; frame <= ZSTD_FRAMES_MAX; frame += 1) {
     // Each chunk takes a trip to a thread. But a tiny frame keeps its whole chunk in memory, so only the first gets large ones.
     const chunkBytes = frame === 1 ? Math.min(body.length, CHUNK_MAX_BYTES) : 0;
-    const decoder = decoderOf(coding, rest, Math.max(constants.Z_DEFAULT_CHUNK, chunkBytes));
-    decoder.end(rest);
+    const input = coding === 'zstd' ? await inTurns(firstFrame(rest)) : rest;
+    const decoder = decoderOf(coding, input, Math.max(constants.Z_DEFAULT_CHUNK, chunkBytes));
+    decoder.end(input);
     try {
       yield* decoder;
     } catch (error) {

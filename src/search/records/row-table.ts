@@ -13,7 +13,8 @@ import {
   writeVarint,
 } from '../../batch/index.ts';
 import { type LineLabels, LineReader, standaloneLine } from '../../batch/lines.ts';
-import { declaredBytes, unzstd } from '../../lib/zstd.ts';
+import { unzstd } from '../../lib/zstd.ts';
+import { declaredBytes } from '../../lib/zstd-frame.ts';
 import { BATCH_MAX_SIZE_BYTES } from '../../limits.ts';
 import { Headers } from '../fields/labels.ts';
 import { RecordPage, SEARCHED_BYTES_MAX } from './page.ts';

@@ -74,7 +74,11 @@ describe('decompression', () => {
     test(`${name}: bytes that are missing or follow are an error`, async () => {
       await assert.rejects(run(bytes.subarray(0, -1), 1_000_000), RangeError);
       await assert.rejects(run(Buffer.concat([bytes, Buffer.from([1, 2, 3])]), 1_000_000), RangeError);
-      await assert.rejects(run(Buffer.concat([bytes, bytes]), 1_000_000), RangeError);
+      for (const rest of [bytes, bytes.subarray(0, 2)]) {
+        const continued = Buffer.concat([bytes, rest]);
+        await assert.rejects(async () => decompress(codec, continued, 1_000_000, 'client'), RangeError);
+        if (codec !== CODEC.zstd) await assert.rejects(run(continued, 1_000_000), RangeError);
+      }
       await assert.rejects(run(Buffer.alloc(0), 1_000_000), RangeError);
     });
   }

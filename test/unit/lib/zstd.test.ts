@@ -2,7 +2,8 @@ import assert from 'node:assert/strict';
 import { hash, randomBytes } from 'node:crypto';
 import { test } from 'node:test';
 import { constants, zstdCompressSync, zstdDecompressSync } from 'node:zlib';
-import { declaredBytes, unzstd, zstdIfSmall, zstdInThread } from '../../../src/lib/zstd.ts';
+import { unzstd, zstdIfSmall, zstdInThread } from '../../../src/lib/zstd.ts';
+import { declaredBytes } from '../../../src/lib/zstd-frame.ts';
 
 const plain = Buffer.from(Array.from({ length: 10_000 }, (_, at) => `line ${at % 77}`).join('\n'));
 const frame = zstdCompressSync(plain);
@@ -26,6 +27,7 @@ test("a damaged frame or a wrong size gives Node's own result, and does not affe
   const cases = [
     ...[null, 0, plain.length - 1, plain.length + 1].map((size) => [frame, size]),
     [Buffer.concat([frame, frame]), plain.length],
+    [Buffer.concat([frame, frame.subarray(0, 2)]), plain.length],
     ...Array.from(frame, (_, at) => [frame.subarray(0, at), plain.length]),
     ...Array.from(frame, (byte, at) => [Buffer.from(frame).fill(byte ^ 1, at, at + 1), plain.length]),
   ];

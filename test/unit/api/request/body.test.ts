@@ -64,6 +64,7 @@ for (const [coding, encode] of Object.entries(CODINGS)) {
       Buffer.concat([whole, Buffer.alloc(20)]),
       Buffer.concat([whole, Buffer.from('hello')]),
       Buffer.concat([whole, whole.subarray(0, -5)]),
+      Buffer.concat([whole, whole.subarray(0, 2)]),
     ];
     for (const body of bad) assertProblem(await post(api, body, fields(TEXT)), 'invalid-request');
     assert.deepEqual(await api.logger.values(), []);
