@@ -9,7 +9,7 @@ export type Tier = (typeof TIERS)[number];
 
 /**
  * When .ci/run starts a suite. `first` runs beside the builds of the images. `local` needs no lab, and `cluster` needs its nodes or its Docker. `idle` only
- * computes, so it gets the processor time that the others leave. `alone` measures times on the cluster, so nothing runs beside it.
+ * computes, so in the landing tier it gets what the others leave. `alone` measures times on the cluster, so nothing runs beside it.
  */
 export const LANES = ['first', 'local', 'idle', 'cluster', 'alone'] as const;
 export type Lane = (typeof LANES)[number];

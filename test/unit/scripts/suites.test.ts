@@ -54,7 +54,8 @@ test("each suite's script runs that suite", () => {
 
 test('.ci/run starts every lane, and only its first suite builds the bundles', () => {
   const started = [...readFileSync('.ci/run', 'utf8').matchAll(/^[^#\n"']*\bsuites (\w+)$/gm)];
-  assert.deepEqual(started.map(([, lane]) => lane).sort(), [...LANES].sort());
+  // Each tier starts these two in its own order.
+  assert.deepEqual(started.map(([, lane]) => lane).sort(), [...LANES, 'idle', 'local'].sort());
   assert.equal(
     ask(['commands', 'landing', 'first']),
     'npm test\nnpm run test:rest -- --without=simulation --without=integration --no-build',
