@@ -115,10 +115,13 @@ describe('a full volume', { concurrency: true }, () => {
     };
     await sendSteadily(70_000, 'older');
     const packedBytes = await total('packed_bytes_total');
+    // Copies come in bursts, one for each pass over the log. A pass takes about 25,000 lines, so the share needs several.
+    await sendSteadily(50_000, 'older');
     await sendSteadily(30_000, 'newer');
-    const copiedShare = ((await total('packed_bytes_total')) - packedBytes) / (30_000 * LINE_BYTES);
-    t.diagnostic(`merging and reclaiming wrote ${copiedShare.toFixed(2)} times the text`);
-    assert.ok(copiedShare < 2);
+    const copiedShare = ((await total('packed_bytes_total')) - packedBytes) / (80_000 * LINE_BYTES);
+    const copies = `merging and reclaiming wrote ${copiedShare.toFixed(2)} times the text`;
+    t.diagnostic(copies);
+    assert.ok(copiedShare < 2, copies);
 
     const leader = await loggers.inSync();
     for (const api of apis) await untilCounted(api, 'newer', 30_000);
