@@ -170,11 +170,14 @@ it('a long search of all partitions gives way to one that has waited, and may st
   limited[Symbol.dispose]();
 
   const long = await opening;
+  // Its deadline must not pass on a busy machine.
+  t.mock.timers.enable({ apis: ['setTimeout'] });
   const waiting = searches.open(counting);
+  t.mock.timers.reset();
   aheadMs += WIDE_SEARCHES.waitMs / 2;
-  // It is long only after some work.
+  // It is long only after 250 ms of processor time, which take thousands of these empty slices.
   await assert.rejects(async () => {
-    for (let slices = 0; slices < 5000; slices += 1) await long.next();
+    for (const endMs = now() + 120_000; now() < endMs; ) await long.next();
   }, /has given way/);
   await long.next(true);
   assert.equal((await long.aggregation()).matches, 0);
