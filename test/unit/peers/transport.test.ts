@@ -112,8 +112,9 @@ describe('links', () => {
       if (message.type !== 'ack' || message.position.end !== acked + 1) wrong += 1;
       acked += 1;
     };
+    // Only one dials. A second connection could replace the link, and lose what was sent on it.
     a.start(b.address);
-    b.start(a.address);
+    b.start();
     await linked(a, b);
     // In windows, as the interface requires.
     for (let sent = 0; sent < count; ) {
