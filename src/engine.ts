@@ -68,6 +68,13 @@ function collect(options?: NodeJS.GCOptions): void {
   else collector();
 }
 
+/** V8 otherwise frees dead buffers in another thread, some time after the collection. */
+function collectAndFree(): void {
+  setFlagsFromString('--no-concurrent-array-buffer-sweeping');
+  collect();
+  setFlagsFromString('--concurrent-array-buffer-sweeping');
+}
+
 /**
  * Keeps garbage within the logger's memory, of which V8 knows nothing. Buffers count as heap, and as much again as full queues hold
  * would not fit a pod. Nor would a doubled heap in a process that is large for other reasons, such as the search thread. Near the
@@ -75,8 +82,9 @@ function collect(options?: NodeJS.GCOptions): void {
  */
 export function limitGarbage(memoryBytes: number, limitBytes = Number.POSITIVE_INFINITY): void {
   plannedBytes = memoryBytes;
-  /** The least size since the last forced collection. Not by V8's count: it has a buffer long before a request has filled it. */
+  /** The least resident size, and the least size of all buffers, since the last forced collection. */
   let leastBytes = Number.POSITIVE_INFINITY;
+  let leastBuffersBytes = Number.POSITIVE_INFINITY;
   let notBeforeMs = 0;
   let lastBytes = 0;
   const adapt = (): void => {
@@ -90,17 +98,26 @@ export function limitGarbage(memoryBytes: number, limitBytes = Number.POSITIVE_I
     lastBytes = sizeBytes;
     if (isCrowded) (isSteady ? steadyCheck : nextCheck).refresh();
     const isCritical = sizeBytes >= CRITICAL_PART * limitBytes;
+    const isAtLimit = sizeBytes >= EXHAUSTED_PART * limitBytes;
     leastBytes = Math.min(leastBytes, sizeBytes);
-    const grownBytes = sizeBytes - leastBytes;
+    leastBuffersBytes = Math.min(leastBuffersBytes, heap.external_memory);
+    // V8 counts a buffer long before a request has filled it, so the resident size decides. But that misses dead buffers, which is fatal
+    // at the limit: the allocator reuses freed pages, and the kernel drops a page of the program's files for each new one.
+    const grownBytes = Math.max(
+      sizeBytes - leastBytes,
+      isAtLimit ? heap.external_memory - leastBuffersBytes : 0,
+    );
     const startMs = performance.now();
     const isWorthPause = startMs >= notBeforeMs && grownBytes >= GARBAGE_MIN_PART * heap.used_heap_size;
     const collects = part >= TIGHT_PART && grownBytes >= GARBAGE_MIN_BYTES && (isCritical || isWorthPause);
     // A collection comes first. The next check shows whether it was enough.
-    const isExhausted = !collects && sizeBytes >= EXHAUSTED_PART * limitBytes;
+    const isExhausted = isAtLimit && !collects;
     if (isCritical) for (const giveUp of onMemoryCritical) giveUp(isExhausted);
     if (!collects) return;
-    collect();
+    if (isCritical) collectAndFree();
+    else collect();
     leastBytes = Number.POSITIVE_INFINITY;
+    leastBuffersBytes = Number.POSITIVE_INFINITY;
     notBeforeMs = performance.now() + PAUSE_FACTOR * (performance.now() - startMs);
   };
   const nextCheck = setTimeout(adapt, CROWDED_CHECK_MS).unref();

@@ -72,6 +72,11 @@ test('near the limit, garbage is collected when a buffer is filled, of which V8 
   assert.equal(spawnSync(process.execPath, args, { encoding: 'utf8', timeout: 60_000 }).stdout, 'true\n');
 });
 
+test('at the limit, garbage is collected although the resident size does not grow', () => {
+  const grow = 'await sleep(50); buffers = Buffer.allocUnsafeSlow(20 * 2 ** 20); await young()';
+  assert.equal(freesGarbage('process.memoryUsage.rss = () => 1; engine.limitGarbage(1, 1)', grow), 'freed');
+});
+
 test('an idle thread can return its garbage', () => {
   assert.equal(freesGarbage('', 'engine.shrinkHeap()'), 'freed');
 });
@@ -87,16 +92,16 @@ async function tunedCollector(t: TestContext, limitBytes?: number) {
   );
   const options: string[] = [];
   let collected = (): void => assert.fail('collections are not observed');
-  t.mock.method(
-    v8,
-    'setFlagsFromString',
-    (option: string) => option === '--expose-gc' || options.push(option),
-  );
+  let freesBuffersLater = true;
+  t.mock.method(v8, 'setFlagsFromString', (option: string) => {
+    if (option.endsWith('-array-buffer-sweeping')) freesBuffersLater = !option.startsWith('--no-');
+    else if (option !== '--expose-gc') options.push(option);
+  });
   let nowMs = 0;
   t.mock.method(performance, 'now', () => nowMs);
   t.mock.method(vm, 'runInNewContext', () => () => {
     nowMs += 100;
-    options.push('collect');
+    options.push(freesBuffersLater ? 'collect' : 'collect and free');
   });
   const heap = t.mock.method(v8, 'getHeapStatistics');
   const resident = t.mock.method(process.memoryUsage, 'rss');
@@ -125,6 +130,7 @@ async function tunedCollector(t: TestContext, limitBytes?: number) {
       () => ({ used_heap_size: heapBytes, external_memory: buffersBytes }) as v8.HeapInfo,
     );
     collected();
+    assert.ok(freesBuffersLater, "V8's own collections must not wait for the buffers");
     return [...options];
   };
 }
@@ -142,7 +148,7 @@ test("from 85 % of the container's limit, memory is critical, and collections fo
   const collect = await tunedCollector(t, 1000 * MiB);
   assert.deepEqual(
     [800, 816, 820, 849, 850, 849].map((size) => collect(() => size * MiB)),
-    [[EARLY], ['collect'], [], [], ['critical', 'collect'], []],
+    [[EARLY], ['collect'], [], [], ['critical', 'collect and free'], []],
   );
 });
 
@@ -150,15 +156,30 @@ test('from 92 %, memory is exhausted if a collection has not helped', async (t) 
   const collect = await tunedCollector(t, 1000 * MiB);
   assert.deepEqual(
     [800, 930, 921, 919].map((size) => collect(() => size * MiB)),
-    [[EARLY], ['critical', 'collect'], ['exhausted'], ['critical']],
+    [[EARLY], ['critical', 'collect and free'], ['exhausted'], ['critical']],
   );
+});
+
+test('from 92 %, new buffers start a collection, since the resident size may stand still', async (t) => {
+  const collect = await tunedCollector(t, 1000 * MiB);
+  const collects = (size: number, buffers: number, heap: number): boolean =>
+    collect(() => size * MiB, buffers * MiB, heap * MiB).includes('collect and free');
+  assert.deepEqual(
+    [collects(919, 0, 100), collects(919, 60, 100), collects(920, 60, 100)],
+    [false, false, true],
+  );
+  assert.deepEqual(
+    [collects(920, 20, 100), collects(920, 35, 100), collects(920, 36, 100), collects(920, 36, 100)],
+    [false, false, true, false],
+  );
+  assert.equal(collects(920, 36, 160), false, 'V8 collects young objects itself, without a long pause');
 });
 
 test('a large heap is collected at once only for much garbage, or when memory is critical', async (t) => {
   const collect = await tunedCollector(t, 500 * MiB);
   assert.deepEqual(
     [350, 389, 391, 410, 430].map((size) => collect(() => size * MiB, 0, 120 * MiB)),
-    [[EARLY], [], ['collect'], [], ['critical', 'collect']],
+    [[EARLY], [], ['collect'], [], ['critical', 'collect and free']],
   );
 });
 
