@@ -34,13 +34,15 @@ test("users' topics keep their settings and stay, whatever their names and setti
   await topics.create('pods.alike', { settings: SHARING });
   await topics.create('pods.later');
   await topics.configure('pods.later', SHARING);
+  await topics.create('pods.stepwise', { settings: { 'budget.topic': 'pods' } });
+  await topics.configure('pods.stepwise', { 'otlp.format': 'line' });
   const before = names();
   await route('shop');
   assert.deepEqual([await keep(), await keep(UNUSED_MS)], [[], []]);
   assert.deepEqual(names(), before);
   for (const [name, settings] of Object.entries({ ...own, 'pods-new': {} }))
     assert.deepEqual(given(name), settings);
-  for (const name of ['pods.alike', 'pods.later'])
+  for (const name of ['pods.alike', 'pods.later', 'pods.stepwise'])
     assert.deepEqual(given(name), { ...SHARING, 'managed.by': 'user' });
 });
 
@@ -109,6 +111,20 @@ test('the topics of 0.5.0 follow a pattern that changes with the upgrade; those 
     ['user', days(30)],
     [undefined, days(30)],
   ]);
+});
+
+test("users' topics do not decide which age the pattern of 0.5.0 gave", async () => {
+  const { declare, given, createAsBefore } = await patternLogger([]);
+  const year = { 'retention.ms': days(365) };
+  await createAsBefore('pods', { 'budget.bytes': '-1' });
+  for (const key of ['a', 'b']) await createAsBefore(`pods.${key}`, { ...SHARING, 'retention.ms': days(30) });
+  await createAsBefore('pods.year', { ...SHARING, ...year });
+  for (const key of ['x', 'y', 'z']) await createAsBefore(`pods.${key}`, year);
+  await declare([pattern({ 'retention.ms': '7d' })]);
+  assert.deepEqual(
+    ['a', 'year', 'x'].map((key) => given(`pods.${key}`)['retention.ms']),
+    [days(7), days(365), days(365)],
+  );
 });
 
 for (const [what, parent, ageMs] of [

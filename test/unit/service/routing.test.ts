@@ -147,6 +147,21 @@ test('a topic stays if it is declared, was just routed to, or has a record, even
   assert.deepEqual(names(), ['pods', 'pods.declared', 'pods.full', 'pods.pending', 'pods.routed']);
 });
 
+test('a topic stays however long its first record is uncommitted', async () => {
+  const { logger, topics, names, route, keep } = await declaring();
+  await keep();
+  const pending = await route('pending');
+  await keep();
+  logger.commits = false;
+  const written = write(pending);
+  await keep();
+  const kept = keep(UNUSED_MS);
+  await new Promise(setImmediate);
+  logger.commits = true;
+  await Promise.all([topics.create('commits'), written, kept]);
+  assert.ok(names().includes('pods.pending'));
+});
+
 test('a pattern needs a budget, which only the topics named after it can share', async () => {
   const { topics } = await declaring();
   assert.throws(() => parseDeclaredTopics('["pods.*"]'), /needs the setting budget.bytes/);
