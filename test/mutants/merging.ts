@@ -116,7 +116,7 @@ const EXPIRING: Faults = {
     '',
     unit('cleaner/reclaim'),
   ],
-  'a volume without room keeps all that is within the size': [BY_SIZE, '!log.isTight', 'true', bySize],
+  'a volume without room keeps all that is within the size': [BY_SIZE, '!log.isTight', 'true', merger],
   'the size of the log takes all up to its newest moved pack': [
     POLICY,
     'excessBytes <= 0 ? starts : most',

@@ -90,6 +90,19 @@ test('period, rights and retention apply after the memory, and leave nothing in 
   }
 });
 
+test('the lines that a search for the newest passes over still count afterwards', async () => {
+  const topic = new ModelTopic(1);
+  const records = Array.from({ length: 20 }, (_, n) => ({
+    value: `time=${new Date(START_MS + ((7 * n) % 20)).toISOString()} n=0 id=${hash('md5', `${n}`)}`,
+  }));
+  topic.append([{ partition: 0, laterMs: 1000, codec: 'none', records }]);
+  using logger = await indexed(topic);
+  // Each newer match narrows the period, also in the middle of a batch.
+  const newest = { ...rows(1), kind: 'rows-by-time', after: null };
+  assert.equal((await logger.search({ query: QUERY, output: newest })).hits.length, 1);
+  assert.equal((await logger.search({ query: QUERY, output: COUNTS })).matches, 20);
+});
+
 test("Grafana's lines spare their volume the scan, but not another filter's", async (t) => {
   const topic = topicOf();
   using logger = await indexed(topic);
