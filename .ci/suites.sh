@@ -70,16 +70,20 @@ suites() {
   done <<<"$commands"
 }
 
-# Prints each suite's result, and every attempt that was not green, also of other trees.
+# Prints each suite's result, and every attempt that was not green, also of other trees. Fails unless all suites are green.
 report_attempts() {
-  local command
+  local commands command result status=0
   [ -n "$tested_tree" ] || return 0
   printf '\nthe suites on tree %s:\n' "$tested_tree"
-  tiers commands | while read -r command; do
-    printf '  %-13s  %s\n' "$(result_of "${command#npm run }")" "${command#npm run }"
-  done
+  commands=$(tiers commands) || return 1
+  while read -r command; do
+    result=$(result_of "${command#npm run }")
+    printf '  %-13s  %s\n' "$result" "${command#npm run }"
+    [ "$result" = green ] || status=1
+  done <<<"$commands"
   list_attempts | awk -F '\t' '$3 != "green" {
     if (!count++) print "attempts that were not green:"
     printf "  %s  tree %.8s  %s: %s (%s)\n", $2, $1, $3, $4, $5
   }'
+  return "$status"
 }

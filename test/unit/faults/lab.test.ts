@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import {
+  cpSync,
   existsSync,
   mkdirSync,
   mkdtempSync,
@@ -69,6 +70,23 @@ describe('the lab', { skip: process.platform !== 'linux' && 'it runs only on Lin
       assert.match(stderr, /nothing was changed.*LAB_DISPOSABLE=yes/, line);
     }
     assert.match(run(LAB, ['build'], { LAB_DISPOSABLE: 'no' }).stderr, /nothing was changed/);
+  });
+
+  test('.ci/run keeps a refusal, also as root', (t) => {
+    const tools = ['mktemp', 'pgrep', 'rm', 'sort', 'tee', 'timeout', 'touch', 'env'];
+    const { root, run, write } = machine(t, [...HARMLESS, ...tools]);
+    cpSync('.ci', join(root, '.ci'), { recursive: true });
+    for (const stub of ['path/git', 'path/curl', 'path/npm', 'path/renice', 'node_modules/.bin/node'])
+      write(stub, '#!/bin/sh\n');
+    write(LAB, '#!/bin/sh\necho "$1" >>calls\n');
+    const callsWith = (LAB_DISPOSABLE) => {
+      write('calls');
+      const { status, stderr } = run(join(root, '.ci/run'), [], { LAB_DISPOSABLE });
+      assert.equal(status, 0, stderr);
+      return readFileSync(join(root, 'calls'), 'utf8');
+    };
+    assert.equal(callsWith('no'), 'check\n');
+    assert.match(callsWith('yes'), /^build$.*^up$/ms);
   });
 
   test('every command but three harmless ones asks for consent', () => {

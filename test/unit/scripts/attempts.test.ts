@@ -59,6 +59,12 @@ test('a suite that was left out, or had no time, is missing', (t) => {
   assert.deepEqual(run(RELEASE).ran, ['two']);
 });
 
+test('a run is not green while a suite is missing', (t) => {
+  const { run } = repositoryOf(t);
+  assert.equal(run('record_attempts; suites one').status, 1);
+  assert.equal(run('record_attempts; suites two').status, 0);
+});
+
 test('a result counts only for the files that it tested, committed or not', (t) => {
   const { cwd, run } = repositoryOf(t);
   const first = run('record_attempts; suites one; suites two', { two: 'touch new' });
