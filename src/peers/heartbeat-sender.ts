@@ -158,7 +158,11 @@ class Connection {
       this.#forgetEcho();
       const { echoMs, wallMs = null } = decodeEcho(frame);
       const { id, uid } = this.target;
-      this.#options.roundTrip({ id, uid, ms: performance.now() - echoMs, wallMs, atMs: sharedMs() });
+      const atMs = sharedMs();
+      const ms = performance.now() - echoMs;
+      // An echo outlasts its deadline if this process was paused. Its clock reading would set log time back by that pause.
+      const isLate = ms > ECHO_SILENCE_MS;
+      this.#options.roundTrip({ id, uid, ms, wallMs: isLate ? null : wallMs, atMs });
     };
     channel.ended = () => {
       if (this.#channel !== channel) return;

@@ -241,6 +241,12 @@ export const SOURCE_MUTANTS: Readonly<Record<string, SourceMutant>> = {
     replace: 'clockMs >= 0',
     killedBy: { tests: ['test/unit/logger/driver/log-time.test.ts'] },
   },
+  'an echo from before a pause counts as a fresh clock reading': {
+    file: 'src/peers/heartbeat-sender.ts',
+    find: 'isLate ? null : wallMs',
+    replace: 'wallMs',
+    killedBy: { tests: ['test/unit/peers/heartbeats.test.ts'] },
+  },
   'a suspended logger keeps its log time': {
     file: 'src/logger/driver/log-time.ts',
     find: '    this.#settled = told;\n',

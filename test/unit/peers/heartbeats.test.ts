@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
-import { type AddressInfo, createServer } from 'node:net';
+import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { describe, it } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { encodeFrame, MalformedFrame } from '../../../src/peers/frames.ts';
+import { encodeFrame, FrameReader, MalformedFrame } from '../../../src/peers/frames.ts';
 import { badHello } from '../../../src/peers/handshake.ts';
 import { decodeEcho, decodeHeartbeat } from '../../../src/peers/heartbeat-messages.ts';
 import type { Heartbeat } from '../../../src/replica/index.ts';
@@ -12,6 +12,24 @@ import { HEARTBEAT_MS, linked, Node, QUIET_HEARTBEAT, SUSPECT_MS } from './nodes
 import { connectTo, helloOf, speak } from './speaker.ts';
 
 const countOf = (node: Node, uid: string): number => node.heartbeats.get(uid)?.count ?? 0;
+
+/** Links to `node` as another logger, whose heartbeat listener calls `welcomed` after each handshake. */
+async function listenToHeartbeats(t, node: Node, welcomed: (socket: Socket) => void): Promise<void> {
+  const listener = createServer((socket) => {
+    t.after(async () => void socket.destroy());
+    // The node may reset the connection when it stops.
+    socket.on('error', () => {});
+    const [hello, welcome] = [helloOf(node, { kind: 'beat' }), { type: 'welcome' }];
+    socket.once('data', () => {
+      for (const first of [hello, welcome]) for (const part of encodeFrame(first)) socket.write(part);
+      welcomed(socket);
+    });
+  });
+  t.after(() => void listener.close());
+  await new Promise<void>((resolve) => listener.listen(0, '127.0.0.1', resolve));
+  const { port: beatPort } = listener.address() as AddressInfo;
+  await speak(t, node, { beatPort });
+}
 
 describe('heartbeats', () => {
   it('drop unknown fields, however deeply nested', () => {
@@ -33,20 +51,8 @@ describe('heartbeats', () => {
     const beat: Heartbeat = { promisedEpoch: 5, claim: { epoch: 5, incarnation: 'i' }, established: true };
     const a = (await Node.create(t, 'a')).start();
     a.transport.setHeartbeat(beat);
-    // The other logger's heartbeat listener.
     const received: Buffer[] = [];
-    const listener = createServer((socket) => {
-      t.after(async () => void socket.destroy());
-      const [hello, welcome] = [helloOf(a, { kind: 'beat' }), { type: 'welcome' }];
-      socket.once('data', () => {
-        for (const first of [hello, welcome]) for (const part of encodeFrame(first)) socket.write(part);
-        socket.on('data', (chunk) => received.push(chunk));
-      });
-    });
-    t.after(() => void listener.close());
-    await new Promise<void>((resolve) => listener.listen(0, '127.0.0.1', resolve));
-    const { port: beatPort } = listener.address() as AddressInfo;
-    await speak(t, a, { beatPort });
+    await listenToHeartbeats(t, a, (socket) => socket.on('data', (chunk) => received.push(chunk)));
     await until('a sends the recorded frame', () => Buffer.concat(received).includes(recorded));
 
     const other = await connectTo(t, a, { port: a.transport.address().beatPort });
@@ -104,6 +110,27 @@ describe('heartbeats', () => {
       assert.ok(agoMs >= 0 && agoMs < Date.now() - beganMs + 1000);
       assert.ok(wallMs > beganMs - 1000 && wallMs <= Date.now() - agoMs + 1, `${wallMs}, ${agoMs} ms ago`);
     }
+  });
+
+  it('report no clock from an echo that has waited through a pause', async (t) => {
+    const a = (await Node.create(t, 'a')).start();
+    a.transport.setHeartbeat(QUIET_HEARTBEAT);
+    const wallMs = 1_800_000_000_000;
+    await listenToHeartbeats(t, a, (socket) => {
+      const reader = new FrameReader();
+      socket.on('data', (chunk) => {
+        for (const frame of reader.read(chunk)) {
+          const { echoMs } = decodeHeartbeat(frame);
+          if (echoMs === null) continue;
+          for (const pauseMs of [3_600_000, 2000, 0]) {
+            const echo = { type: 'echo', echoMs: echoMs - pauseMs, wallMs: wallMs - pauseMs };
+            for (const part of encodeFrame(echo)) socket.write(part);
+          }
+        }
+      });
+    });
+    await until('a reports a clock', () => a.clocks.length > 0);
+    assert.equal(a.clocks[0].wallMs, wallMs);
   });
 
   it('report the log time of a logger that has one, in its hello', async (t) => {
