@@ -77,7 +77,7 @@ export interface RoundTrip {
   readonly id: string;
   readonly uid: string;
   readonly ms: number;
-  /** The peer's clock, from its echo; null if the echo was late, or an older logger omitted it. */
+  /** The peer's clock, from its echo; null if the echo waited through a pause, or an older logger omitted it. */
   readonly wallMs: number | null;
   /** When the echo arrived, by `sharedMs`. */
   readonly atMs: number;

@@ -21,6 +21,7 @@ import {
   HANDSHAKE_TIMEOUT_MS,
   HEARTBEAT_BUFFER_BYTES_MAX,
 } from './limits.ts';
+import { PauseDetector } from './pause-detector.ts';
 import { Redial } from './redial.ts';
 import { dial } from './sockets.ts';
 import type { TlsMaterial } from './types.ts';
@@ -151,6 +152,7 @@ class Connection {
 
   #connected(channel: Channel): void {
     const sinceMs = performance.now();
+    const pauses = new PauseDetector();
     this.#redial.connected();
     this.#channel = channel;
     this.#forgetEcho();
@@ -159,10 +161,10 @@ class Connection {
       const { echoMs, wallMs = null } = decodeEcho(frame);
       const { id, uid } = this.target;
       const atMs = sharedMs();
-      const ms = performance.now() - echoMs;
-      // An echo outlasts its deadline if this process was paused. Its clock reading would set log time back by that pause.
-      const isLate = ms > ECHO_SILENCE_MS;
-      this.#options.roundTrip({ id, uid, ms, wallMs: isLate ? null : wallMs, atMs });
+      const nowMs = performance.now();
+      // A clock reading from before a pause would set log time back by that pause.
+      const isStale = pauses.spansPause(echoMs, nowMs);
+      this.#options.roundTrip({ id, uid, ms: nowMs - echoMs, wallMs: isStale ? null : wallMs, atMs });
     };
     channel.ended = () => {
       if (this.#channel !== channel) return;

@@ -44,7 +44,7 @@ export const PAUSE_MS = 300;
 
 /** How often a heartbeat requests an echo, which measures the round trip and proves that the connection works. */
 export const ECHO_EVERY_MS = 500;
-/** A heartbeat connection is replaced if an echo takes longer than this. */
+/** A heartbeat connection is replaced if no echo arrives for this long after a request. */
 export const ECHO_SILENCE_MS = 1_000;
 /** An incoming heartbeat connection is closed after this time without a heartbeat. A running sender connects again. */
 export const HEARTBEAT_IDLE_MS = 15_000;

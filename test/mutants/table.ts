@@ -243,9 +243,15 @@ export const SOURCE_MUTANTS: Readonly<Record<string, SourceMutant>> = {
   },
   'an echo from before a pause counts as a fresh clock reading': {
     file: 'src/peers/heartbeat-sender.ts',
-    find: 'isLate ? null : wallMs',
+    find: 'isStale ? null : wallMs',
     replace: 'wallMs',
     killedBy: { tests: ['test/unit/peers/heartbeats.test.ts'] },
+  },
+  'a slow link counts as a pause': {
+    file: 'src/peers/pause-detector.ts',
+    find: 'this.#resumedMs - askedMs',
+    replace: 'arrivedMs - askedMs',
+    killedBy: { tests: ['test/unit/peers/pause-detector.test.ts'] },
   },
   'a suspended logger keeps its log time': {
     file: 'src/logger/driver/log-time.ts',

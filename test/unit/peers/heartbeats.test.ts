@@ -122,7 +122,7 @@ describe('heartbeats', () => {
         for (const frame of reader.read(chunk)) {
           const { echoMs } = decodeHeartbeat(frame);
           if (echoMs === null) continue;
-          for (const pauseMs of [3_600_000, 2000, 0]) {
+          for (const pauseMs of [3_600_000, 60_000, 0]) {
             const echo = { type: 'echo', echoMs: echoMs - pauseMs, wallMs: wallMs - pauseMs };
             for (const part of encodeFrame(echo)) socket.write(part);
           }
