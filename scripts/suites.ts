@@ -187,7 +187,8 @@ export const SUITES: Readonly<Record<string, Suite>> = {
     whole: {
       about: 'the web page',
       tier: 'release',
-      lane: 'local',
+      // Not beside the cluster's suites: when they change a link of the machine, Chromium aborts its requests.
+      lane: 'first',
       minutes: 4,
       tools: ['Chromium'],
     },

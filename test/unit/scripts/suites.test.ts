@@ -56,10 +56,11 @@ test('.ci/run starts every lane, and only its first suite builds the bundles', (
   const started = [...readFileSync('.ci/run', 'utf8').matchAll(/^[^#\n"']*\bsuites (\w+)$/gm)];
   // Each tier starts these two in its own order.
   assert.deepEqual(started.map(([, lane]) => lane).sort(), [...LANES, 'idle', 'local'].sort());
-  assert.equal(
-    ask(['commands', 'landing', 'first']),
-    'npm test\nnpm run test:rest -- --without=simulation --without=integration --no-build',
-  );
+  assert.deepEqual(ask(['commands', 'landing', 'first']).split('\n'), [
+    'npm test',
+    'npm run test:rest -- --without=simulation --without=integration --no-build',
+    'npm run test:browser -- --short --no-build',
+  ]);
   assert.equal(ask(['commands', 'landing', 'alone']), 'npm run test:maintenance -- --short --no-build');
   assert.equal(
     ask(['commands', 'release', 'alone']),
