@@ -54,8 +54,8 @@ test("each suite's script runs that suite", () => {
 
 test('.ci/run starts every lane, and only its first suite builds the bundles', () => {
   const started = [...readFileSync('.ci/run', 'utf8').matchAll(/^[^#\n"']*\bsuites (\w+)$/gm)];
-  // Each tier starts these two in its own order.
-  assert.deepEqual(started.map(([, lane]) => lane).sort(), [...LANES, 'idle', 'local'].sort());
+  // Each tier starts `idle` in its own way.
+  assert.deepEqual(started.map(([, lane]) => lane).sort(), [...LANES, 'idle'].sort());
   assert.deepEqual(ask(['commands', 'landing', 'first']).split('\n'), [
     'npm test',
     'npm run test:rest -- --without=simulation --without=integration --no-build',
