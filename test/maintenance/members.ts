@@ -18,15 +18,11 @@ export interface Member {
   readonly isUnknown: boolean;
   /** In Kubernetes' view. */
   readonly isReady: boolean;
-  /** Two lists differ by this if the pod was unready between them. Until its budget has counted that, it may be evicted. */
-  readonly readinessChangedAt: string | undefined;
   readonly isPending: boolean;
 }
 
 export const hasMajority = (members: readonly Member[]): boolean =>
   members.filter(({ counts }) => counts).length >= MAJORITY;
-
-const readinessOf = ({ conditions }) => conditions?.find(({ type }) => type === 'Ready');
 
 export class Members {
   readonly poweredOff = new Set<string>();
@@ -45,8 +41,8 @@ export class Members {
       uid,
       node: spec.nodeName ?? '',
       runs: Boolean(spec.nodeName) && !this.poweredOff.has(spec.nodeName) && !deletionTimestamp,
-      isReady: !deletionTimestamp && readinessOf(status)?.status === 'True',
-      readinessChangedAt: readinessOf(status)?.lastTransitionTime,
+      isReady:
+        !deletionTimestamp && status.conditions?.find(({ type }) => type === 'Ready')?.status === 'True',
       isPending: status.phase === 'Pending',
     }));
     const unknown = new Set<string>();
