@@ -240,17 +240,25 @@ test('one caller gets 16 searches, which leave places for another, and do not ho
   assert.equal((await Promise.all(endless)).filter(({ cursor }) => cursor).length, 16);
 });
 
-test("Loki's queries leave their places to others after the usual time, and are then long searches", async (t) => {
-  const { api, url, searches } = await startApi(t, { bounds: { searchMs: 200 } });
+test("Loki's queries leave their places to others after the usual time, and are then long searches", {
+  // The deadline of `until` stands still with the clock.
+  timeout: 120_000,
+}, async (t) => {
+  const { api, url, searches, service } = await startApi(t, { bounds: { searchMs: 200 } });
   const { mock } = t.mock.method(searches, 'open', async () => ({
     next: () => new Promise(() => {}),
     [Symbol.dispose]() {},
   }));
+  let nowMs = Math.ceil(performance.now());
+  t.mock.method(performance, 'now', () => nowMs);
   const query = encodeURIComponent('sum(count_over_time({}[1h]))');
   const endless = Array.from({ length: 18 }, () => fetch(`${url}/loki/api/v1/query?query=${query}`));
+  const waiting = () => service.memory.arbiters.all.reduce((sum, { waitingCount }) => sum + waitingCount, 0);
+  await until('all have arrived', () => mock.callCount() + waiting() === 18);
+  nowMs += 250;
   await until('all have begun', () => mock.callCount() === 18);
   const overtimesMs = mock.calls.map(({ arguments: [{ overtimeMs }] }) => overtimeMs);
-  assert.ok(overtimesMs.every((ms) => ms < 200) && overtimesMs.at(-1) < 0, String(overtimesMs));
+  assert.deepEqual(overtimesMs, [...Array(8).fill(200), ...Array(10).fill(-50)]);
   await api.close(60_000);
   await Promise.all(endless);
 });
