@@ -188,7 +188,7 @@ export const SUITES: Readonly<Record<string, Suite>> = {
       about: 'the web page',
       tier: 'release',
       // Not beside the cluster's suites: when they change a link of the machine, Chromium aborts its requests.
-      lane: 'first',
+      lane: 'local',
       minutes: 4,
       tools: ['Chromium'],
     },

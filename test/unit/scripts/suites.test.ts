@@ -59,7 +59,6 @@ test('.ci/run starts every lane, and only its first suite builds the bundles', (
   assert.deepEqual(ask(['commands', 'landing', 'first']).split('\n'), [
     'npm test',
     'npm run test:rest -- --without=simulation --without=integration --no-build',
-    'npm run test:browser -- --short --no-build',
   ]);
   assert.equal(ask(['commands', 'landing', 'alone']), 'npm run test:maintenance -- --short --no-build');
   assert.equal(
