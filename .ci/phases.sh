@@ -6,6 +6,8 @@ results=$(mktemp -d)
 touch "$results"/{times,failed,ends,files,not-begun}
 export TEST_TIMES=$results/files
 idle_group=
+# Twice the longest suite. One that hangs must leave time for the others.
+phase_max_seconds=$((180 * 60))
 
 # phase NAME COMMAND...: `timeout` puts the command in a process group of its own, so that whatever the command started ends with it.
 phase() {
@@ -15,6 +17,7 @@ phase() {
     echo "$name" >>"$results/not-begun"
     return 1
   fi
+  if [ "$left" -gt "$phase_max_seconds" ]; then left=$phase_max_seconds; fi
   printf '\n=== %s: %s\n' "$name" "$*"
   : >"$log"
   # In the background, because Bash runs no trap while it waits for a command in the foreground.

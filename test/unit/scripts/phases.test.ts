@@ -38,3 +38,12 @@ test('at the deadline a phase ends with its children, no other begins, and the s
     /deadline of 3 s has passed. The slowest phases: endless\nnot begun: late\nred: endless\n/,
   );
 });
+
+test('a phase that hangs ends before the deadline, and the next one runs', () => {
+  const { status, stdout } = runPhases(
+    600,
+    'phase_max_seconds=1 phase endless sleep 600 || true; phase later true',
+  );
+  assert.equal(status, 1);
+  assert.match(stdout, /endless: RED after \d+ s, status 124\n.*later: green.*\nred: endless\n/s);
+});
