@@ -208,6 +208,8 @@ test('all clocks jump eight days ahead and return: log time has hardly followed'
   const cluster = await Cluster.start(t, 7 * DAY_MS);
   const first = { id: 2, sequence: 0 };
   const payment = await cluster.append('payment', first);
+  // A logger that starts believes a majority's clocks, so each must have compared them before the jump.
+  await cluster.set(0, ...cluster.loggers.all);
   await cluster.set(LEAP_MS, ...cluster.loggers.all);
   await cluster.append('third', { id: 1, sequence: 0 });
   assert.equal((await cluster.append('payment', first)).offset, payment.offset);
