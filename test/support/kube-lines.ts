@@ -81,7 +81,8 @@ export class Tally {
   readonly #runs = new Map<string, Arrivals>();
   /** What is missing of divided traces. A collector that is behind stops waiting for a trace's end, and stores that apart. */
   readonly #rests: string[] = [];
-  readonly #writtenOffRests: string[] = [];
+  /** What may still come, but is not awaited: it has counted as lost, or may have overtaken the trace's first line. */
+  readonly #optionalRests: string[] = [];
   #counts = { ...NO_LINES };
 
   /** Ignores a record that no pod has printed, such as an Event. */
@@ -94,10 +95,11 @@ export class Tally {
     const arrival = this.#runOf(run).add(n);
     if (arrival === 'writtenOff') {
       console.log(`record ${n} of ${run} has arrived after it counted as lost`);
-      if (!begins(recordOf(run, n), record, this.#writtenOffRests)) this.#counts.changed += 1;
+      if (!begins(recordOf(run, n), record, this.#optionalRests)) this.#counts.changed += 1;
       return;
     }
-    const isChanged = arrival === 'inOrder' && !begins(recordOf(run, n), record, this.#rests);
+    const rests = arrival === 'inOrder' ? this.#rests : this.#optionalRests;
+    const isChanged = arrival !== 'repeated' && !begins(recordOf(run, n), record, rests);
     const verdict = isChanged ? 'changed' : arrival;
     this.#counts[verdict] += 1;
     if (verdict !== 'inOrder' && this.#counts[verdict] === 1)
@@ -105,7 +107,7 @@ export class Tally {
   }
 
   #addRest(record: string): void {
-    if (continues(this.#rests, record) || continues(this.#writtenOffRests, record)) return;
+    if (continues(this.#rests, record) || continues(this.#optionalRests, record)) return;
     if (`${recordOf('job', 0)}\n`.includes(`\n${record}\n`)) this.#counts.repeated += 1;
   }
 
@@ -122,7 +124,7 @@ export class Tally {
     const counts = { ...this.#counts, lost: this.missing };
     this.#counts = { ...NO_LINES };
     for (const run of this.#runs.values()) run.writeOff();
-    this.#writtenOffRests.push(...this.#rests.splice(0));
+    this.#optionalRests.push(...this.#rests.splice(0));
     return counts;
   }
 

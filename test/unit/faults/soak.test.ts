@@ -122,6 +122,9 @@ test('only a killed collector excuses a repeated or misplaced record, and nothin
   check([...parts, one, two], false);
   assert.throws(() => check([...parts.slice(0, -1), one, two], true), /"lost":1/);
   assert.throws(() => check([trace, parts[2], one, two], false), /"repeated":1/);
+  assert.throws(() => check([one, ...parts, two], false), /"misordered":1,"repeated":0/);
+  assert.throws(() => check([trace, two, `${one}!`], true), /"changed":1/);
+  check([...parts.slice(1), one, two, parts[0]], true);
 });
 
 test('a lost record counts once, also if it arrives later, and hides no other fault', () => {
