@@ -12,8 +12,8 @@ const BUILD_TIMEOUT_MS = 3_600_000;
 const FLAGS = ['-trimpath', '-ldflags=-s -w'];
 
 /**
- * Resolves with the path of a static program, which is alone in its directory. Only benchmarks need it optimized: compiling costs far
- * more than the tests' use of it.
+ * Resolves with the path of a static program, which is alone in its directory. Only benchmarks and faults need it optimized: compiling
+ * costs far more than the other tests' use of it.
  */
 export async function buildCollector({ isOptimized = false } = {}): Promise<string> {
   const name = isOptimized ? 'optimized-otelcol' : 'otelcol';

@@ -36,7 +36,7 @@ export async function loadCollectorImage(lab: string): Promise<void> {
   if (!IMAGES_LOADED) await loadCollector(lab, await imageOf('collector'), await buildCollector());
 }
 
-/** For benchmarks. Resolves with its tag. */
+/** For benchmarks and faults. Resolves with its tag. */
 export async function loadOptimizedCollectorImage(lab: string): Promise<string> {
   const name = `${await imageOf('collector')}-optimized`;
   await loadCollector(lab, name, await buildCollector({ isOptimized: true }));
