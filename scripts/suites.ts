@@ -378,7 +378,7 @@ export const SUITES: Readonly<Record<string, Suite>> = {
       tier: 'release',
       lane: 'alone',
       flags: ['--short'],
-      minutes: 30,
+      minutes: 45,
       tools: ['Kubernetes', 'Go'],
     },
     files: 'test/faults/main.ts',

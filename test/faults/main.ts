@@ -1,7 +1,7 @@
 // `npm run test:faults`: faults in the README's install on the cluster of KUBECONFIG, one test each, with the image named by IMAGE.
 // Faults of machines need LAB, the path of a command that makes them, and are skipped without it.
 //   -- --only TEXT     faults whose name has this in it; may be repeated, and sets the order
-//   -- --short         the most telling ones, about 30 minutes
+//   -- --short         the most telling ones, about 45 minutes
 //   -- --runs N        each so many times
 //   -- --strikes N     so many times within each run, for faults that take no node and no disk away
 //   -- --failovers N   in place of the faults, so many deletions and kills of the leader in a row
