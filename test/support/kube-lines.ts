@@ -81,8 +81,9 @@ export class Tally {
   readonly #runs = new Map<string, Arrivals>();
   /** What is missing of divided traces. A collector that is behind stops waiting for a trace's end, and stores that apart. */
   readonly #rests: string[] = [];
-  /** What may still come, but is not awaited: it has counted as lost, or may have overtaken the trace's first line. */
-  readonly #optionalRests: string[] = [];
+  readonly #writtenOffRests: string[] = [];
+  /** Not awaited, since they may have overtaken their first lines. */
+  #misorderedRests: string[] = [];
   #counts = { ...NO_LINES };
 
   /** Ignores a record that no pod has printed, such as an Event. */
@@ -95,10 +96,10 @@ export class Tally {
     const arrival = this.#runOf(run).add(n);
     if (arrival === 'writtenOff') {
       console.log(`record ${n} of ${run} has arrived after it counted as lost`);
-      if (!begins(recordOf(run, n), record, this.#optionalRests)) this.#counts.changed += 1;
+      if (!begins(recordOf(run, n), record, this.#writtenOffRests)) this.#counts.changed += 1;
       return;
     }
-    const rests = arrival === 'inOrder' ? this.#rests : this.#optionalRests;
+    const rests = arrival === 'inOrder' ? this.#rests : this.#misorderedRests;
     const isChanged = arrival !== 'repeated' && !begins(recordOf(run, n), record, rests);
     const verdict = isChanged ? 'changed' : arrival;
     this.#counts[verdict] += 1;
@@ -107,7 +108,8 @@ export class Tally {
   }
 
   #addRest(record: string): void {
-    if (continues(this.#rests, record) || continues(this.#optionalRests, record)) return;
+    const known = [this.#rests, this.#misorderedRests, this.#writtenOffRests];
+    if (known.some((rests) => continues(rests, record))) return;
     if (`${recordOf('job', 0)}\n`.includes(`\n${record}\n`)) this.#counts.repeated += 1;
   }
 
@@ -124,7 +126,8 @@ export class Tally {
     const counts = { ...this.#counts, lost: this.missing };
     this.#counts = { ...NO_LINES };
     for (const run of this.#runs.values()) run.writeOff();
-    this.#optionalRests.push(...this.#rests.splice(0));
+    this.#writtenOffRests.push(...this.#rests.splice(0));
+    this.#misorderedRests = [];
     return counts;
   }
 

@@ -145,6 +145,7 @@ test('a lost record counts once, also if it arrives later, and hides no other fa
   assert.deepEqual(wrongIn([trace, two], [`${one}!`]), [{ lost: 1 }, { changed: 1 }]);
   assert.deepEqual(wrongIn([head, one, two], [], rest, [rest[0]]), [{ lost: 1 }, {}, {}, { repeated: 1 }]);
   assert.deepEqual(wrongIn([one, two], [head], rest), [{ lost: 1 }, {}, {}]);
+  assert.deepEqual(wrongIn([...rest, one, two, head], [rest[0]])[1], { repeated: 1 });
 });
 
 describe('the lines of a soak', () => {
