@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { historyNow } from '../../src/verify/index.ts';
 import { eventually, isReady, type Namespace, run } from '../support/cluster.ts';
+import { loadOptimizedCollectorImage } from '../support/kube-images.ts';
 import { signalContainer } from '../support/kube-kill.ts';
 import { Lines } from '../support/kube-lines.ts';
 import { installForPods } from '../support/kube-pods-install.ts';
@@ -72,6 +73,8 @@ async function nodeNames(): Promise<string[]> {
   return names.split('\n').flatMap((line) => (line === '' ? [] : [line.replace(/^node\//, '')]));
 }
 
+let optimizedCollectorTag: string | undefined;
+
 export class Arena implements AsyncDisposable {
   readonly stack: Stack;
   readonly lab: Lab | null;
@@ -101,6 +104,14 @@ export class Arena implements AsyncDisposable {
     await using cleanup = new AsyncDisposableStack();
     const stack = await installForPods('values-pods.yaml', { ...VALUES, ...values }, cleanup, options);
     return new Arena(stack, await nodeNames(), await Lines.start(stack, cleanup), cleanup);
+  }
+
+  /** The lab's usual, unoptimized Collector needs twice the processor time, and so can fall two rotations behind in a flood. */
+  static async openForFloods(): Promise<Arena> {
+    const { LAB } = process.env;
+    if (!LAB) return Arena.open();
+    optimizedCollectorTag ??= await loadOptimizedCollectorImage(LAB);
+    return Arena.open({ collector: { image: { tag: optimizedCollectorTag } } });
   }
 
   /** The chart without a values file, for clients that have no token. */

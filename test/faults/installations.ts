@@ -1,6 +1,5 @@
 // The faults share one installation, because installing takes longer than most faults. A failed fault must not fail the next ones, so
 // the installation must first prove that it has recovered. Otherwise it is replaced.
-import { loadOptimizedCollectorImage } from '../support/kube-images.ts';
 import { assertAsPrinted } from '../support/kube-lines.ts';
 import { Arena } from './arena.ts';
 import { Views } from './views.ts';
@@ -11,11 +10,8 @@ export interface Installation extends AsyncDisposable {
 }
 
 export async function openInstallation({ hasViews }: { hasViews: boolean }): Promise<Installation> {
-  const { LAB } = process.env;
-  // The unoptimized Collector needs twice the processor time, and so can fall two rotations behind in a flood.
-  const values = LAB ? { collector: { image: { tag: await loadOptimizedCollectorImage(LAB) } } } : {};
   await using unlessOpen = new AsyncDisposableStack();
-  const arena = unlessOpen.use(await Arena.open(values));
+  const arena = unlessOpen.use(await Arena.openForFloods());
   const views = hasViews ? unlessOpen.use(await Views.open(arena)) : undefined;
   const cleanup = unlessOpen.move();
   return { arena, views, [Symbol.asyncDispose]: () => cleanup.disposeAsync() };
