@@ -19,6 +19,7 @@ export const RELEASES = [
   '5fe409c4',
   'd237e23e',
   '42ef1807',
+  'ad96d2f7',
 ] as const;
 export type ReleaseName = (typeof RELEASES)[number];
 

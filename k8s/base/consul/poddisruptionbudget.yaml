@@ -7,7 +7,7 @@ metadata:
     app.kubernetes.io/instance: distributed-logger
     app.kubernetes.io/component: consul
     app.kubernetes.io/part-of: distributed-logger
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
 spec:
   maxUnavailable: 1
   # The majority may need an unready server: on a busy node, its probe may merely have timed out.

@@ -7,7 +7,7 @@ metadata:
     app.kubernetes.io/instance: distributed-logger
     app.kubernetes.io/component: consul
     app.kubernetes.io/part-of: distributed-logger
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
   annotations:
     checksum/pod: 480604323ade574b79f593253445fc9c3b83b8f0147842dae59a3b83c1e9510a
 spec:
