@@ -2,7 +2,6 @@
 // behaviour beside the old. The list is emptied at each release.
 import type { Answer } from './answers.ts';
 import type { Input } from './generated.ts';
-import { isKept } from './kept.ts';
 
 export interface Correction {
   /** Words that describe it in CHANGELOG.md, under the newest "Corrected wrong results". */
@@ -17,16 +16,4 @@ export interface Correction {
   readonly keepsTheRest: (input: Input, before: Answer, now: Answer) => boolean;
 }
 
-const hasEmbedded503 = (row: unknown): boolean => /^[^{].*\{.*"status": ?503\b/.test(String(row));
-
-export const CORRECTIONS: readonly Correction[] = [
-  {
-    note: '`status:503` now finds `info: served {"status":503}`',
-    reason:
-      'winston and zap write fields as JSON after the message, and a query on them silently found nothing.',
-    example: { query: 'status=503' },
-    isWrong: ({ query = '' }, { rows }) => /\bstatus[:=]/.test(query) && !rows.some(hasEmbedded503),
-    keepsTheRest: (_, before, now) =>
-      isKept(before, { ...now, rows: now.rows.filter((row) => !hasEmbedded503(row)) }),
-  },
-];
+export const CORRECTIONS: readonly Correction[] = [];
