@@ -2,7 +2,7 @@
 # here. apt, npm, pip and Go use the machine's own settings.
 
 packages=(containerd runc containernetworking-plugins etcd-server conntrack iptables ebtables socat ethtool iproute2
-  buildah debootstrap e2fsprogs procps openssl curl gcc libc6-dev)
+  buildah busybox debootstrap e2fsprogs procps openssl curl gcc libc6-dev)
 kubernetes_version=1.34.3
 # The Collector's module needs this version of Go. Debian 12 has 1.19.
 go_minimum=1.26

@@ -96,28 +96,28 @@ make_node_image() {
   rm -rf "$download"
 }
 
+# The public image is based on Alpine. Like it, the stand-in has only BusyBox and curl for the scripts of Consul's pod.
 make_consul_image() {
-  local name=$1 container root curl file
-  if has_image "$name"; then return 0; fi
-  make_debian_root
+  local name=$1 recipe container root file applet
+  # The label makes a machine rebuild its cached image after a change of this function.
+  recipe=recipe=$(declare -f make_consul_image | sha256sum | cut -c 1-16)
+  [ -z "$(buildah images --quiet --filter "label=$recipe" "$name" 2>/dev/null)" ] || return 0
+  install_packages
   say "making a stand-in for $name"
   container=$(buildah from scratch)
   root=$(buildah mount "$container")
-  cp -a "$cache/debian/." "$root/"
-  install -m 755 "$bin/consul" "$root/bin/consul"
-  # The public image has curl, which the readiness probes use.
-  curl=/usr/bin/curl
-  for file in "$curl" $(ldd "$curl" | grep -o '/[^ ]*'); do
-    [ ! -e "$root$file" ] || continue
-    mkdir -p "$root$(dirname "$file")"
-    cp -L "$file" "$root$file"
+  install -D -m 755 "$bin/consul" "$root/bin/consul"
+  for file in /bin/busybox /usr/bin/curl $(ldd /bin/busybox /usr/bin/curl | grep -oP '\s\K/\S+' | sort -u); do
+    install -D -m 755 "$file" "$root$file"
   done
-  chroot "$root" groupadd -g 1000 consul 2>/dev/null || true
-  chroot "$root" useradd -u 100 -g 1000 consul 2>/dev/null || true
-  mkdir -p "$root/consul/data" "$root/consul/config"
-  chown -R 100:1000 "$root/consul"
+  for applet in $(busybox --list); do ln -s busybox "$root/bin/$applet"; done
+  install -d "$root/etc"
+  install -d -m 1777 "$root/tmp"
+  install -d -o 100 -g 1000 "$root/consul" "$root/consul/data" "$root/consul/config"
+  printf '%s\n' root:x:0:0::/root:/bin/sh consul:x:100:1000::/home/consul:/sbin/nologin >"$root/etc/passwd"
+  printf '%s\n' root:x:0: consul:x:1000: >"$root/etc/group"
   buildah umount "$container" >/dev/null
-  buildah config --entrypoint '["/bin/consul"]' --cmd 'agent -dev -client 0.0.0.0' --port 8500 "$container"
+  buildah config --label "$recipe" --entrypoint '["/bin/consul"]' --cmd 'agent -dev -client 0.0.0.0' --port 8500 "$container"
   commit_image "$container" "$name"
 }
 
