@@ -4,6 +4,8 @@ import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { PodStates } from '../../src/events/states.ts';
+import { PeerNotes } from '../../src/logger/agreements/peer-notes.ts';
+import { PlacementKeeper } from '../../src/logger/placement/keeper.ts';
 import { eventually } from '../support/eventually.ts';
 import { release } from '../support/releases.ts';
 import { S3Server } from '../support/s3-server.ts';
@@ -11,6 +13,7 @@ import { filesOf, rowsOf, valuesIn } from '../support/table-rows.ts';
 import { unpack, upload } from './contents.ts';
 import { withFieldsOf } from './kept.ts';
 import { installationOf } from './release-data/installation.ts';
+import { placementOf } from './release-data/placement.ts';
 import { TODAY } from './versions.ts';
 
 const MINUTE_MS = 60_000;
@@ -188,5 +191,46 @@ test('the data of 0.8.0', async (t) => {
     await assertSearches();
     await assertHistory();
     await assertStaysErased(released.dlog);
+  });
+});
+
+test('the data of 0.9.0', async (t) => {
+  const s3 = await S3Server.shared();
+  const released = await release('ad96d2f7');
+  const { archive, bucketUrl, logger, directory, call, start, valuesAt } = await installationOf(
+    t,
+    TODAY,
+    s3,
+    '0.9.0',
+  );
+  unpack(archive, directory);
+  const { endMs, searches, counts } = JSON.parse(await readFile(join(directory, 'contents.json'), 'utf8'));
+  await upload(s3, directory, bucketUrl, bucketUrl);
+  await start(endMs + MINUTE_MS);
+
+  async function assertSearches(): Promise<void> {
+    for (const { path, values } of searches) assert.deepEqual(await valuesAt(path), values, path);
+    for (const { path, total } of counts) {
+      const counted = await eventually(`the index answers ${path}`, async () => {
+        const [answer] = await call(`GET ${path}`);
+        return answer.readBytes === 0 && answer;
+      });
+      assert.equal(counted.total, total, path);
+    }
+  }
+
+  await t.test('its index answers queries on embedded fields', assertSearches);
+
+  await t.test('the upgrade can be rolled back', async () => {
+    await logger.terminate();
+    await start(endMs + 10 * MINUTE_MS, released.logger);
+    await assertSearches();
+  });
+
+  await t.test('its pods still count as once spread, and its evictions count towards the limit', async () => {
+    await logger.terminate();
+    const look = await placementOf({ PeerNotes, PlacementKeeper }, logger.dataDir, endMs);
+    // The stored history has two of the three evictions that are allowed.
+    assert.deepEqual(await look('aac', 300), { evicted: ['logger-1'], critical: ['a'] });
   });
 });

@@ -241,6 +241,17 @@ const CALLS_SINCE_0_8: readonly Call[] = [
   ['GET /api/v1/search?q=1)+no+table'],
 ];
 
+const SERVED = new PodStory('gateway', Date.now()).writes(0, 'info: served after 12ms {"status":503}').lines;
+const TOOK = encodeURIComponent(String.raw`/after (?<took>\d+)ms/`);
+
+const CALLS_SINCE_0_9: readonly Call[] = [
+  ['GET /api/v1/status?inspect=true'],
+  ['POST /v1/logs', JSON.parse(storyRequestOf(SERVED)), { 'dlog-topic': 'pods.{namespace}' }],
+  ['GET /api/v1/search?topic=pods*&q=status:503&fields=true'],
+  [`GET /api/v1/search?topic=pods*&fields=true&q=${TOOK}`],
+  [`GET /api/v1/search/stats?topic=pods*&field=took&by=status&q=${TOOK}`],
+];
+
 async function answerTo(api: string, [call, body, headers]: Call, name: string): Promise<string[]> {
   const [method = '', path] = call.split(' ');
   const sent =
@@ -289,6 +300,7 @@ const COMMANDS = [
   'erase mistyped --yes',
   'raise-format 9 --yes',
   'logs -n shop --exclude-pod ledger',
+  String.raw`stats -n shop /(?<took>\d+)ms/ --field took --by status`,
 ];
 
 /**
@@ -350,6 +362,7 @@ export async function servedBy(
     ...since('5fe409c4', CALLS_SINCE_0_6),
     ...since('d237e23e', CALLS_SINCE_0_7),
     ...since('42ef1807', CALLS_SINCE_0_8),
+    ...since('ad96d2f7', CALLS_SINCE_0_9),
   ];
   const loggers = await Loggers.start(owner, {
     consulUrls,

@@ -1,4 +1,4 @@
-// 0.7.0 and 0.8.0 have no format of their own, but store more in format 9. This is what the writers of their archives share with
+// 0.7.0 to 0.9.0 have no format of their own, but store more in format 9. This is what the writers of their archives share with
 // release-data.test.ts.
 import assert from 'node:assert/strict';
 import { mkdir, writeFile } from 'node:fs/promises';
