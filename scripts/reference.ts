@@ -135,7 +135,7 @@ const withScenarios = (page: string): string =>
   );
 
 export const PAGES = {
-  'CONTRIBUTING.md': () => withTiers(read('CONTRIBUTING.md')),
+  'docs/internals/testing.md': () => withTiers(read('docs/internals/testing.md')),
   'docs/internals/architecture.md': () => withLayers(read('docs/internals/architecture.md')),
   'docs/internals/search.md': () => withScenarios(read('docs/internals/search.md')),
   'docs/reference/configuration.md': renderConfiguration,

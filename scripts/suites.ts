@@ -1,5 +1,5 @@
 // The table of test suites. scripts/test.ts runs one, and package.json has a script for each. scripts/tiers.ts makes the steps of
-// .ci/run, the jobs of GitHub's workflows and the table in CONTRIBUTING.md from it.
+// .ci/run, the jobs of GitHub's workflows and the table in docs/internals/testing.md from it.
 import { globSync } from 'node:fs';
 import type { Tool } from './tools/installed.ts';
 
@@ -16,7 +16,7 @@ export type Lane = (typeof LANES)[number];
 
 /** All of a suite, or its short form. */
 export interface Form {
-  /** What it tests, for CONTRIBUTING.md. */
+  /** What it tests, for docs/internals/testing.md. */
   readonly about: string;
   /** On two cores, once the tests have fetched their programs. */
   readonly minutes: number;
@@ -107,7 +107,7 @@ export const SUITES: Readonly<Record<string, Suite>> = {
   },
   rest: {
     whole: {
-      about: 'the chart, all that the releases offer and their data, damaged input, and the slow unit tests',
+      about: 'the chart, compatibility with all releases and their data, damaged input, and the slow unit tests',
       tier: 'landing',
       lane: 'first',
       flags: ['--without=simulation', '--without=integration'],
@@ -156,7 +156,7 @@ export const SUITES: Readonly<Record<string, Suite>> = {
     nodeOptions: ROOMY_HEAP,
     short: {
       about:
-        "today's loggers beside those of the releases, the reference against a running logger, and full volumes",
+        "mixed-version clusters, the reference pages against a running logger, and full volumes",
       minutes: 2,
       tools: ['kcat', 'pip'],
       files: 'test/integration/{upgrade/*,logger/references,logger/full-volume}.test.ts',
@@ -165,7 +165,7 @@ export const SUITES: Readonly<Record<string, Suite>> = {
   kafka: {
     whole: {
       about:
-        'eight clients of Kafka, Streams, Connect, Spring Boot, rsyslog, and the tests of franz-go and kafka-python',
+        'eight Kafka clients, Streams, Connect, Spring Boot, rsyslog, and the tests of franz-go and kafka-python',
       tier: 'release',
       lane: 'local',
       minutes: 30,
@@ -175,7 +175,7 @@ export const SUITES: Readonly<Record<string, Suite>> = {
     concurrency: 1,
     bundled: true,
     short: {
-      about: "Kafka's own client, librdkafka, on which most others are built, and Streams",
+      about: "the Java client, librdkafka and Kafka Streams",
       minutes: 2,
       tools: ['JDK', 'Maven', 'pip'],
       files: 'test/kafka/{clients,definitions,streams}.test.ts',
@@ -185,7 +185,7 @@ export const SUITES: Readonly<Record<string, Suite>> = {
   },
   browser: {
     whole: {
-      about: 'the web page',
+      about: 'the web UI',
       tier: 'release',
       // Not beside the cluster's suites: when they change a link of the machine, Chromium aborts its requests.
       lane: 'local',
@@ -197,7 +197,7 @@ export const SUITES: Readonly<Record<string, Suite>> = {
     timeoutMs: 5 * MINUTE_MS,
     bundled: true,
     short: {
-      about: "the status page, the list of trouble and pods' lines",
+      about: "the cluster status, the trouble list and pod logs in the web UI",
       minutes: 2,
       tools: ['Chromium'],
       files: 'test/browser/{status-page,changes,pods}.test.ts',
@@ -309,7 +309,7 @@ export const SUITES: Readonly<Record<string, Suite>> = {
     timeoutMs: 20 * MINUTE_MS,
     bundled: true,
     short: {
-      about: "the README's install, a failover, access, and the upgrade from the last release",
+      about: "the README install, a failover, access, and the upgrade from the last release",
       minutes: 5,
       tools: ['Kubernetes', 'Go'],
       files: 'test/e2e/readme.test.ts',
@@ -317,7 +317,7 @@ export const SUITES: Readonly<Record<string, Suite>> = {
   },
   skaffold: {
     whole: {
-      about: "the README's `skaffold dev`, through edits, a typo and deleted pods. It takes port 8080",
+      about: "the Kubernetes tutorial, and `skaffold dev` through edits, a syntax error and deleted pods. It uses port 8080",
       tier: 'release',
       lane: 'cluster',
       minutes: 12,
@@ -329,7 +329,7 @@ export const SUITES: Readonly<Record<string, Suite>> = {
   },
   compose: {
     whole: {
-      about: '`docker compose up`, through failovers and a rebuild. It takes the ports of `npm start`',
+      about: '`docker compose up`, through failovers and a rebuild. It uses the ports of `npm start`',
       tier: 'release',
       lane: 'cluster',
       minutes: 4,

@@ -55,7 +55,7 @@ const jobOf = (run: Run): object => ({
   timeout: JOB_TIMEOUT.factor * run.minutes + JOB_TIMEOUT.extraMinutes,
 });
 
-/** Fills the table of CONTRIBUTING.md. */
+/** Fills the table of docs/internals/testing.md. */
 export function withTiers(page: string): string {
   const rows = TIERS.flatMap((tier) =>
     addedBy(tier).map((run) => {
