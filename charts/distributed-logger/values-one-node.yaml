@@ -1,7 +1,7 @@
-# values-pods.yaml for a cluster of one node, such as k3s, in four pods:
+# The same features as values-pods.yaml, in four pods, for a single-node cluster such as k3s:
 #   helm install distributed-logger charts/distributed-logger --values charts/distributed-logger/values-one-node.yaml \
 #     --namespace logs --create-namespace --wait
-# One disk is no replication. docs/how-to/install.md shows how to grow to three loggers.
+# This keeps only one copy of each record. docs/how-to/install.md shows how to scale up to three loggers.
 
 logger:
   replicas: 1
@@ -25,12 +25,12 @@ api:
 
 collector:
   enabled: true
-  # Give each cluster its own name if several export to one table.
+  # If several Kubernetes clusters export to the same Parquet table, give each a different name.
   clusterName: kubernetes
   topicPerNamespace: true
   multiline: true
   events: true
-  # The highest below Kubernetes' own classes.
+  # The highest priority below the system PriorityClasses of Kubernetes.
   priority: 1000000000
   mask:
     presets: [passwords, tokens]

@@ -1,7 +1,7 @@
-# Stores the logs of all pods, for those who may run `kubectl logs`:
+# Collects the logs of all pods. Users can search the namespaces in which they are allowed to run `kubectl logs`:
 #   helm install distributed-logger charts/distributed-logger --values charts/distributed-logger/values-pods.yaml \
 #     --namespace logs --create-namespace --wait
-# It needs no Secret from you, and renders the same objects each time, as Argo CD and Flux need it.
+# You do not need to create any Secrets. The chart renders the same objects every time, which Argo CD and Flux require.
 
 secrets:
   generate: true
@@ -18,12 +18,12 @@ consul:
 
 collector:
   enabled: true
-  # Give each cluster its own name if several export to one table.
+  # If several Kubernetes clusters export to the same Parquet table, give each a different name.
   clusterName: kubernetes
   topicPerNamespace: true
   multiline: true
   events: true
-  # The highest below Kubernetes' own classes.
+  # The highest priority below the system PriorityClasses of Kubernetes.
   priority: 1000000000
   mask:
     presets: [passwords, tokens]

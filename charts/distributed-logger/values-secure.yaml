@@ -1,7 +1,7 @@
-# Turns on everything that this chart offers for security:
+# Enables API tokens, TLS, Consul ACLs and NetworkPolicies, with Secrets that you provide:
 #   helm install demo charts/distributed-logger --values charts/distributed-logger/values-secure.yaml
-# Create the Secrets first: docs/how-to/secure.md has the commands and explains each setting. All pods but the
-# collector's meet the restricted Pod Security Standard with or without this file.
+# Create the Secrets first: docs/how-to/secure.md has the commands and explains each setting. All pods except the
+# collectors meet the restricted Pod Security Standard with or without this file.
 
 api:
   tls:

@@ -1,25 +1,25 @@
-# Every value is described in README.md, which is made from the comments here (`npm run render`).
-# values.schema.json refuses names that are not listed here.
+# `npm run render` generates the tables in README.md from the comments in this file.
+# values.schema.json rejects any value name that is not listed here.
 
-# Name of all objects of the release. Empty: the release's name, followed by the chart's unless it contains that.
+# Base name of all objects in the release (the full name). Empty: the release name, followed by the chart name unless the release name already contains it.
 fullnameOverride: ""
 
 global:
-  # Registry for all images, such as registry.example:5000 or registry.example/mirror. It does not apply to an image whose repository names a registry. Empty: the container runtime's default.
+  # Registry for all images, such as registry.example:5000 or registry.example/mirror. It does not apply to an image whose repository already includes a registry. Empty: the default of the container runtime.
   imageRegistry: ""
 
 image:
-  # Image with all programs of distributed-logger.
+  # Repository of the distributed-logger image, which contains the logger, the producer and dlog.
   repository: distributed-logger
-  # Tag of the image, or its digest (sha256:…). Empty: the chart's appVersion.
+  # Image tag or digest (sha256:…). Empty: the appVersion of the chart.
   tag: ""
-  # When nodes pull the image.
+  # Image pull policy.
   pullPolicy: IfNotPresent
 
-# Secrets for a private registry, in the format of a pod; used for every pod.
+# Image pull Secrets for a private registry, in the same format as in a pod spec. They apply to every pod.
 imagePullSecrets: []
 
-# Security context of the pods that run this project's image. The default meets the restricted Pod Security Standard. For OpenShift, which chooses the ids, set runAsUser, runAsGroup and fsGroup to null, here and in consul.podSecurityContext.
+# Security context for the pods that run the distributed-logger image. The default meets the restricted Pod Security Standard. OpenShift assigns user and group ids itself, so on OpenShift set runAsUser, runAsGroup and fsGroup to null, both here and in consul.podSecurityContext.
 podSecurityContext:
   runAsNonRoot: true
   runAsUser: 65532
@@ -29,7 +29,7 @@ podSecurityContext:
   seccompProfile:
     type: RuntimeDefault
 
-# Security context of the containers that run this project's image. The default meets the restricted Pod Security Standard.
+# Security context for the containers that run the distributed-logger image. The default meets the restricted Pod Security Standard.
 containerSecurityContext:
   allowPrivilegeEscalation: false
   readOnlyRootFilesystem: true
@@ -37,235 +37,235 @@ containerSecurityContext:
     drop: [ALL]
 
 logger:
-  # Number of loggers. Use an odd number: four survive no more failures than three. null: `kubectl scale`, an autoscaler or a GitOps tool sets the number, and upgrades keep it.
+  # Number of loggers (server pods). Use an odd number, because four loggers tolerate no more failures than three. Set null to manage the number with `kubectl scale`, an autoscaler or a GitOps tool; upgrades then leave it unchanged.
   replicas: 3
-  # Largest number for `kubectl scale`: the Role allows the loggers to label only this many pods.
+  # Maximum number of loggers that you can scale to. The chart's Role allows the loggers to label only this many pods.
   maxReplicas: 9
-  # Name of the cluster of loggers in Consul. Empty: the full name, with the namespace in front if Consul is not the chart's own.
+  # Name of the logger cluster in Consul. Empty: the full name of the release, prefixed with the namespace if you use an external Consul.
   cluster: ""
-  # Base URL of a logger for redirects and the status. It may contain $(DLOG_POD_IP) (in brackets for IPv6), $(DLOG_POD_NAME) and $(DLOG_POD_NAMESPACE). Empty: the pod's address, since cluster DNS learns the new address of a restarted pod up to 30 s late; with api.tls the pod's name, which the certificate contains.
+  # Base URL that each logger advertises in redirects and in its status. It can contain $(DLOG_POD_IP) (put it in brackets for IPv6), $(DLOG_POD_NAME) and $(DLOG_POD_NAMESPACE). Empty: the pod IP address, because cluster DNS can return the old address of a restarted pod for up to 30 s. With api.tls, the default is the pod DNS name, because the certificate contains that name.
   apiUrl: ""
-  # Lowest level of the log lines to print.
+  # Minimum level of the logger's own log messages.
   logLevel: info
-  # Print each committed record on the leader's stdout.
+  # Print each committed record to the stdout of the leader.
   printRecords: true
-  # Records a second that the leader prints. One line names the offsets of those above the limit. 0: no limit.
+  # Maximum number of records per second that the leader prints. Records above the limit are summarized in one line that lists their offsets. 0: no limit.
   printRate: 100
-  # Topics besides the default one: names, or objects such as {name: audit, partitions: 3, settings: {retention.ms: -1}}. A change restarts
-  # no logger. Removing a topic or a setting here changes nothing.
+  # Topics to create in addition to the default topic. Each item is a name, or an object such as {name: audit, partitions: 3, settings: {retention.ms: -1}}. Changes apply
+  # without a restart. Removing a topic or a setting from this list does not delete the topic or reset the setting.
   topics: []
-  # Create a missing topic when a client with the produce role asks for it.
+  # Create a missing topic automatically when a client with the produce role requests it.
   autoCreateTopics: false
-  # Partitions of such a topic, as Kafka's num.partitions.
+  # Number of partitions of an automatically created topic, like num.partitions in Kafka.
   defaultPartitions: 1
-  # Delete the oldest segments when the log is larger than this, in bytes or as in 6Gi. 0: keep all, until the volume is full and appends get 507.
+  # Maximum size of the log, in bytes or with a unit such as 6Gi. Above this size, the oldest segments (log files) are deleted. 0: keep everything; when the volume is full, appends fail with HTTP 507.
   retentionBytes: 0
-  # Delete segments whose last record is older than this, in milliseconds or as in 7d. 0: keep all.
+  # Maximum age of records, in milliseconds or with a unit such as 7d. A segment (log file) is deleted once its newest record is this old. 0: keep everything.
   retentionMs: 0
-  # More environment variables (docs/reference/configuration.md), in the format of a container. They override those of the chart.
+  # Additional environment variables (see docs/reference/configuration.md), in the same format as in a container spec. They override the variables that the chart sets.
   extraEnv: []
   persistence:
     # Size of each logger's volume.
     size: 8Gi
-    # StorageClass of the volumes. Empty: the cluster's default.
+    # StorageClass of the volumes. Empty: the cluster default.
     storageClass: ""
-  # Requests and limits. The requests fit about 1 GB of text a day; for 10 GB, request 250m and 384Mi. There is no CPU limit, because other loggers take a throttled logger for a dead one.
+  # Resource requests and limits. The default requests are enough for about 1 GB of logs per day; for 10 GB per day, request 250m and 384Mi. There is no CPU limit, because the other loggers can mistake a throttled logger for a failed one.
   resources:
     requests:
       cpu: 150m
       memory: 192Mi
     limits:
       memory: 512Mi
-  # Seconds that a restarted logger must be ready before a rollout replaces the next one. By then cluster DNS has forgotten its old address. Kubernetes before 1.34 ignores it.
+  # Seconds that a restarted logger must be ready before a rollout replaces the next logger. This gives its old address time to expire from cluster DNS. Kubernetes before 1.34 ignores this value.
   minReadySeconds: 30
-  # Seconds between SIGTERM and SIGKILL. The logger uses 5 s less to hand over leadership, to leave the members when it is scaled away, and to stop.
+  # Seconds between SIGTERM and SIGKILL. A logger has this time, minus 5 s, to transfer leadership, to remove itself from the members if it is being scaled down, and to stop.
   terminationGracePeriodSeconds: 30
-  # If there are too few nodes to give each logger its own. ScheduleAnyway: loggers share a node, whose loss can stop appends until it is back. DoNotSchedule: a logger waits for a free node. Separate zones are preferred in both cases.
+  # What to do when there are fewer nodes than loggers. ScheduleAnyway: loggers share a node, and losing that node can stop appends until it is back. DoNotSchedule: a logger stays Pending until a node is free. In both cases, the scheduler prefers separate zones.
   topologySpread: ScheduleAnyway
-  # Node labels that a logger's node must have.
+  # Node selector for the logger pods.
   nodeSelector: {}
-  # Tolerations of the loggers' pods.
+  # Tolerations for the logger pods.
   tolerations: []
-  # Affinity of the loggers' pods, in addition to topologySpread.
+  # Affinity of the logger pods, in addition to topologySpread.
   affinity: {}
-  # PriorityClass of the loggers' pods. Empty: the cluster's default.
+  # PriorityClass of the logger pods. Empty: the cluster default.
   priorityClassName: ""
-  # More annotations of the loggers' pods.
+  # Additional annotations for the logger pods.
   podAnnotations: {}
-  # More labels of the loggers' pods.
+  # Additional labels for the logger pods.
   podLabels: {}
-  # Existing ServiceAccount with the rights of the chart's Role. Empty: the chart creates both.
+  # Name of an existing ServiceAccount, which must have the same permissions as the chart's Role. Empty: the chart creates the ServiceAccount and the Role.
   serviceAccountName: ""
-  # Annotations of the ServiceAccount that the chart creates.
+  # Annotations for the ServiceAccount that the chart creates.
   serviceAccountAnnotations: {}
-  # More volumes of the loggers' pods, in the format of a pod.
+  # Additional volumes for the logger pods, in the same format as in a pod spec.
   volumes: []
-  # More volume mounts of the logger's container, which has its log at /data.
+  # Additional volume mounts for the logger container. The log itself is mounted at /data.
   volumeMounts: []
-  # Init containers of the loggers' pods.
+  # Init containers for the logger pods.
   extraInitContainers: []
-  # More containers in the loggers' pods (sidecars).
+  # Sidecar containers for the logger pods.
   extraContainers: []
   service:
-    # Annotations of the Service that routes to all loggers.
+    # Annotations for the Service that routes to all loggers.
     annotations: {}
-    # SingleStack, PreferDualStack or RequireDualStack, for clusters with IPv4 and IPv6. Empty: the cluster's default.
+    # IP family policy of that Service in a dual-stack cluster: SingleStack, PreferDualStack or RequireDualStack. Empty: the cluster default.
     ipFamilyPolicy: ""
 
 secrets:
-  # Let a Job create each Secret of api.tokens, peers.tls, consul and the collector that you do not name, which closes all ports to other pods. api.tls stays as it is. For a running release, see docs/how-to/secure.md.
+  # Run a Job that generates the Secrets for api.tokens, peers.tls, consul and the collector, unless you specify your own. Other pods then cannot use any port without credentials. This does not enable api.tls. Before you enable it for a running release, read docs/how-to/secure.md.
   generate: false
 
 api:
-  # Accept Kubernetes' tokens, with the rights that RBAC gives them: `get pods/log` in a namespace opens the topic pods.NAMESPACE. Needs secrets.generate or api.tokens.
+  # Accept Kubernetes tokens, and authorize them with Kubernetes RBAC. For example, the permission `get pods/log` in a namespace grants read access to the topic pods.NAMESPACE. Requires secrets.generate or api.tokens.
   kubernetesAccess: false
-  # Log each search, refusal and change, and store that in the topic __audit.
+  # Keep an audit log of every search, denied request and change. The entries are printed, and stored in the topic __audit.
   audit: false
   tls:
-    # Existing Secret of the type kubernetes.io/tls with ca.crt, as cert-manager makes it: turns on HTTPS for the API. docs/how-to/secure.md lists the names for the certificate. Empty: HTTP.
+    # Name of an existing kubernetes.io/tls Secret that includes ca.crt, as cert-manager creates it. Setting it enables HTTPS for the API. docs/how-to/secure.md lists the host names that the certificate needs. Empty: plain HTTP.
     secretName: ""
   tokens:
-    # Existing Secret with the API's bearer tokens. Its keys are roles (produce, read, operate), optionally with a suffix such as read.grafana; each has one token a line. Empty: the API needs no token.
+    # Name of an existing Secret with bearer tokens for the API. Each key is a role (produce, read or operate), optionally with a suffix such as read.grafana, and contains one token per line. Empty: the API requires no token, unless secrets.generate is set.
     secretName: ""
-    # Require a token with the role read for /metrics too.
+    # Also require a token with the read role for /metrics.
     forMetrics: false
     clientSecret:
-      # Secret with one token of the roles produce and read, for the producer and `helm test`.
+      # Name of a Secret with one token that has both the produce and read roles. The example producer and `helm test` use this token.
       name: ""
-      # Key of the token in that Secret.
+      # Key of the token in the Secret.
       key: token
 
 kafka:
-  # Serve Kafka's clients (docs/how-to/topics.md) at port 9092 of the Service of all loggers. api.tls and api.tokens apply to them too.
+  # Accept Kafka clients on port 9092 of the Service that routes to all loggers (see docs/how-to/topics.md). api.tls and api.tokens also apply to this port.
   enabled: false
-  # Name of the default topic. Empty: the name of the cluster of loggers.
+  # Name of the default topic. Empty: the name of the logger cluster.
   topic: ""
   outside:
-    # For clients outside the Kubernetes cluster: type of one Service for each logger, NodePort or LoadBalancer. Empty: none.
+    # To accept Kafka clients from outside the Kubernetes cluster, the chart creates one Service of this type per logger: NodePort or LoadBalancer. Empty: no external access.
     type: ""
-    # Address advertised to these clients, as host:port. {ordinal} stands for the number of its pod: logs-{ordinal}.example.com:9094, or nodes.example.com:3109{ordinal} with NodePort. That name must lead to several nodes: with one node's address, the loss of that node cuts off all clients.
+    # Address (host:port) that each logger advertises to external clients. {ordinal} is replaced with the pod number, as in logs-{ordinal}.example.com:9094, or nodes.example.com:3109{ordinal} with NodePort. With NodePort, the host name must reach several nodes: if it points to a single node, losing that node disconnects all clients.
     address: ""
-    # Annotations of these Services. {ordinal} is replaced here too.
+    # Annotations for the external Services. {ordinal} is replaced with the pod number.
     annotations: {}
 
 bucket:
-  # S3 bucket for backups and for the records that leave the volumes (docs/how-to/retention.md), as s3://bucket/prefix. logger.retentionBytes and logger.retentionMs then only bound the volumes. Empty: none. off: leave the bucket, and give up the records that only it has.
+  # S3 location (s3://bucket/prefix) for backups and for old records that are removed from the volumes (see docs/how-to/retention.md). With a bucket, logger.retentionBytes and logger.retentionMs limit only what stays on the volumes. Empty: no bucket. off: stop using the current bucket, and lose access to the records that exist only there.
   url: ""
   # URL of the S3 server. Empty: AWS.
   endpoint: ""
-  # Region of the bucket. Empty: us-east-1, or the one that EKS sets.
+  # Region of the bucket. Empty: the region that EKS sets in the pod, or otherwise us-east-1.
   region: ""
-  # Existing Secret whose keys become variables: AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. Empty: none, as with a role in logger.serviceAccountAnnotations.
+  # Name of an existing Secret with the keys AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, which become environment variables. Empty: no static credentials, for example if you set an IAM role in logger.serviceAccountAnnotations.
   secretName: ""
-  # Everything committed is in the bucket within this time, in milliseconds or as in 5m.
+  # Maximum time until a committed record is backed up to the bucket, in milliseconds or with a unit such as 5m.
   backupMs: 300000
-  # Earlier backups can be restored for this time, in milliseconds or as in 7d.
+  # How long earlier backups remain available for a restore, in milliseconds or with a unit such as 7d.
   historyMs: 86400000
-  # Delete records older than this, in milliseconds or as in 30d, unless their topic has its own retention. 0: keep all.
+  # Delete records from the bucket when they are older than this, in milliseconds or with a unit such as 30d. It does not apply to topics that have their own retention. 0: keep everything.
   retentionMs: 0
-  # A new cluster begins with the newest backup of its name in bucket.url, and empty only if there is none. Set it from the start, and leave it set.
+  # When a cluster starts with empty volumes, restore the newest backup with the same cluster name from bucket.url. The cluster starts with an empty log only if there is no such backup. Enable this at the first install, and leave it enabled.
   autoRestore: false
-  # A new cluster begins with the backup at this URL, which is also the default of bucket.url. It has precedence over bucket.autoRestore. A cluster that has a log ignores it.
+  # URL of a specific backup to restore when a cluster starts with empty volumes. It takes precedence over bucket.autoRestore, and also provides the default for bucket.url. A cluster that already has a log ignores it.
   restoreFrom: ""
 
 export:
-  # S3 prefix of a Parquet table that a CronJob fills from the bucket (docs/how-to/scale-out.md). Several releases may share it. Whoever can read it reads all exported topics. Empty: no export.
+  # S3 prefix of a Parquet table, to which a CronJob exports the records in the bucket (see docs/how-to/scale-out.md). Several releases can share one table. Anyone who can read this prefix can read all exported topics. Empty: no export.
   url: ""
-  # When the CronJob runs. Each run adds at least one file for each partition with new records.
+  # Schedule of the export CronJob. Each run adds at least one file for each partition that has new records.
   schedule: 17 * * * *
-  # Pods that divide a run.
+  # Number of pods that share the work of each run.
   workers: 2
-  # Topics to export, or prefixes such as pods*. Empty: all.
+  # Topics to export, as names or as prefixes such as pods*. Empty: all topics.
   topics: []
-  # Delete the table's days that are older than this, in milliseconds or as in 365d. 0: keep all.
+  # Delete each day of data from the table when it is older than this, in milliseconds or with a unit such as 365d. 0: keep everything.
   retentionMs: 365d
-  # Requests and limits of each pod.
+  # Resource requests and limits of each export pod.
   resources:
     requests:
       cpu: 250m
       memory: 256Mi
     limits:
       memory: 512Mi
-  # Annotations of the pods, such as one that keeps a service mesh's sidecar out.
+  # Annotations for the export pods, for example to disable the sidecar injection of a service mesh.
   podAnnotations: {}
 
 peers:
   tls:
-    # Existing Secret of the type kubernetes.io/tls with ca.crt: turns on mutual TLS between loggers, which trust only this authority. Empty: unencrypted.
+    # Name of an existing kubernetes.io/tls Secret that includes ca.crt. Setting it enables mutual TLS between the loggers, which then trust only this certificate authority. Empty: no encryption, unless secrets.generate is set.
     secretName: ""
 
 leaderService:
   # Name of the Service that routes to the leader. Empty: the full name followed by -leader.
   name: ""
-  # Type of that Service.
+  # Type of the leader Service.
   type: ClusterIP
-  # Port of that Service.
+  # Port of the leader Service.
   port: 8080
-  # Port on the nodes, with the type NodePort or LoadBalancer. null: Kubernetes chooses one.
+  # Node port of the leader Service, if its type is NodePort or LoadBalancer. null: Kubernetes chooses the port.
   nodePort: null
-  # Client addresses that the load balancer admits, as CIDRs. Empty: all.
+  # Client address ranges (CIDRs) that the load balancer accepts. Empty: all addresses.
   loadBalancerSourceRanges: []
-  # As logger.service.ipFamilyPolicy.
+  # IP family policy of the leader Service; see logger.service.ipFamilyPolicy.
   ipFamilyPolicy: ""
-  # Annotations of that Service.
+  # Annotations for the leader Service.
   annotations: {}
 
 ingress:
-  # Create an Ingress for the API and the status page, which routes to the leader. With networkPolicy.enabled, its controller must be admitted.
+  # Create an Ingress that routes the API and the web UI to the leader. With networkPolicy.enabled, you must also allow traffic from the Ingress controller.
   enabled: false
-  # IngressClass of the controller. Empty: the cluster's default.
+  # IngressClass of the controller. Empty: the cluster default.
   ingressClassName: ""
-  # Annotations of the Ingress. The controller must pass bodies of 4 MiB, wait more than 60 s for an answer, and use HTTPS to the loggers with api.tls: see docs/how-to/install.md.
+  # Annotations for the Ingress. The controller must accept request bodies of 4 MiB and wait more than 60 s for a response. With api.tls, it must also connect to the loggers over HTTPS. See docs/how-to/install.md.
   annotations: {}
-  # How the paths are compared with those of requests.
+  # The pathType of the Ingress paths.
   pathType: Prefix
-  # Host names, each with its paths, as {host: logs.example.com, paths: [/]}. Without paths: /.
+  # Host names and their paths, such as {host: logs.example.com, paths: [/]}. The default path is /.
   hosts: []
-  # Secrets with certificates for these hosts, in the format of an Ingress.
+  # TLS Secrets for the hosts, in the same format as in an Ingress spec.
   tls: []
 
 httpRoute:
-  # Create an HTTPRoute of the Gateway API for the API and the status page, which routes to the leader.
+  # Create a Gateway API HTTPRoute that routes the API and the web UI to the leader.
   enabled: false
-  # Annotations of the HTTPRoute.
+  # Annotations for the HTTPRoute.
   annotations: {}
-  # Gateways that serve the route, as {name: gateway, namespace: infra}.
+  # Gateways to attach the route to, such as {name: gateway, namespace: infra}.
   parentRefs: []
-  # Host names of the route. Empty: those of the Gateway.
+  # Host names of the route. Empty: the host names of the Gateway.
   hostnames: []
-  # Requests that the route takes, in the format of an HTTPRoute.
+  # Request matches of the route, in the same format as in an HTTPRoute spec.
   matches:
     - path:
         type: PathPrefix
         value: /
-  # Filters for these requests, such as URLRewrite.
+  # Filters to apply to matching requests, such as URLRewrite.
   filters: []
-  # Longest time for a request. 0s: no limit, which event streams need. Empty: the Gateway's default, for one that does not support timeouts; Envoy's is 15 s, which cuts reads that wait.
+  # Request timeout. 0s: no timeout, which event streams need. Empty: use the default of the Gateway; choose this if your Gateway does not support the timeouts field. The Envoy default of 15 s interrupts long-polling reads.
   requestTimeout: 0s
 
 producer:
-  # Run the example producer.
+  # Run the example producer, which appends numbered messages.
   enabled: true
-  # Messages a second. 0: as fast as they are acknowledged.
+  # Messages per second. 0: as fast as the loggers acknowledge them.
   rate: 0.2
-  # Text of a message, with one %d for its number and no other %.
+  # Text of each message. It must contain one %d, which is replaced with the message number, and no other %.
   message: "Message: %d"
-  # Producer id for exactly-once appends, a whole number from 1. The numbering continues after a restart. Empty: a random id at each start.
+  # Producer id for exactly-once appends, an integer of 1 or more. With a fixed id, message numbers continue after a restart. Empty: a new random id at each start.
   producerId: "1"
-  # Lowest level of the log lines to print.
+  # Minimum level of the producer's own log messages.
   logLevel: info
-  # More environment variables (docs/reference/configuration.md), in the format of a container. They override those of the chart.
+  # Additional environment variables (see docs/reference/configuration.md), in the same format as in a container spec. They override the variables that the chart sets.
   extraEnv: []
-  # Requests and limits.
+  # Resource requests and limits.
   resources:
     requests:
       cpu: 10m
       memory: 64Mi
     limits:
       memory: 192Mi
-  # Node labels that the producer's node must have.
+  # Node selector for the producer pod.
   nodeSelector: {}
-  # Tolerations of the producer's pod. The default moves it away from a lost node after 30 s instead of 5 minutes.
+  # Tolerations for the producer pod. With the default, Kubernetes moves the pod off a failed node after 30 s instead of 5 minutes.
   tolerations:
     - key: node.kubernetes.io/unreachable
       operator: Exists
@@ -275,102 +275,102 @@ producer:
       operator: Exists
       effect: NoExecute
       tolerationSeconds: 30
-  # Affinity of the producer's pod.
+  # Affinity of the producer pod.
   affinity: {}
-  # PriorityClass of the producer's pod. Empty: the cluster's default.
+  # PriorityClass of the producer pod. Empty: the cluster default.
   priorityClassName: ""
-  # More annotations of the producer's pod.
+  # Additional annotations for the producer pod.
   podAnnotations: {}
-  # More labels of the producer's pod.
+  # Additional labels for the producer pod.
   podLabels: {}
 
 collector:
-  # Run OpenTelemetry's Collector on every node, and store the logs of all pods (docs/how-to/collect-pod-logs.md). Its namespace must admit the privileged Pod Security Standard.
+  # Run the OpenTelemetry Collector on every node to collect the logs of all pods (see docs/how-to/collect-pod-logs.md). Its namespace must allow the privileged Pod Security Standard.
   enabled: false
-  # Existing namespace for the collector. Empty: that of the release.
+  # Existing namespace in which to run the collector. Empty: the namespace of the release.
   namespace: ""
-  # Topic for the lines. The chart declares it, with a retention.bytes that fits the volumes unless logger.topics sets one.
+  # Topic for pod logs. The chart creates the topic, and sets its retention.bytes to fit the volumes unless you set that in logger.topics.
   topic: pods
-  # Store each namespace in a topic TOPIC.NAMESPACE, in the compact form. These topics share one budget, of which a flood may take an eighth. Without a bucket, logger.retentionMs or a longer retention of TOPIC they keep 30 days. Change both as TOPIC.* in logger.topics.
+  # Store the logs of each namespace, in a compact format, in a separate topic named TOPIC.NAMESPACE, where TOPIC is collector.topic. These topics share one size limit (the budget), and a burst of logs from one namespace can displace at most an eighth of it. Logs are kept for 30 days, unless you set a bucket, logger.retentionMs, or a longer retention on TOPIC. To change the budget or the retention, declare TOPIC.* in logger.topics.
   topicPerNamespace: false
-  # Other topics for some namespaces, as {kube-system: system}.
+  # Map from namespaces to the topics for their logs, such as {kube-system: system}. Use it for namespaces that need a different topic.
   namespaceTopics: {}
-  # Namespaces to collect besides those of namespaceTopics. * stands for any characters. Empty: all.
+  # Collect only these namespaces, plus those in namespaceTopics. * matches any characters. Empty: all namespaces.
   includeNamespaces: []
-  # Namespaces never to collect. * stands for any characters.
+  # Namespaces to exclude from collection. * matches any characters.
   excludeNamespaces: []
-  # Name of this Kubernetes cluster, which each line gets as its label cluster. Empty: no such label.
+  # Name of this Kubernetes cluster, which is added to each log line as the label cluster. Empty: no cluster label.
   clusterName: ""
-  # Join a stack trace of Java, Python, Go, Node or .NET with the line before it. A pod's newest line then waits a second in memory, unless it is JSON.
+  # Join a stack trace from Java, Python, Go, Node.js or .NET with the preceding log line. The collector then holds the newest line of each pod in memory for a second, unless the line is JSON.
   multiline: false
-  # Pods whose lines are never joined, as NAMESPACE/POD. An asterisk stands for any characters, as in shop/web-*.
+  # Pods whose lines are never joined, as NAMESPACE/POD. * matches any characters, as in shop/web-*.
   multilineExcludePods: []
-  # Store Kubernetes' Events, and each container that fails, among the lines of their namespace and pod. This adds one pod, to which extraConfig does not apply.
+  # Store Kubernetes Events and container failures together with the logs of their namespace and pod. This runs one additional pod, to which extraConfig does not apply.
   events: false
   mask:
-    # Kinds of secrets to replace by *** before a line leaves its node: passwords, tokens.
+    # Built-in kinds of secrets to replace with *** before a line leaves its node: passwords, tokens.
     presets: []
-    # Also mask the value of each field whose name ends with one of these, in any case, as in iban=… or "iban": "…".
+    # Also mask the value of every field whose name ends with one of these strings, ignoring case. For example, iban masks iban=… and "iban": "…".
     fields: []
     # Also mask each match of these regular expressions (RE2).
     expressions: []
-  # How long a node gathers lines for one request, from 200ms to 5s. With a longer time, the loggers write less and lines appear later (docs/reference/performance.md). Empty: 1s with topicPerNamespace, otherwise 200ms.
+  # How long the collector batches lines before it sends a request, from 200ms to 5s. A longer interval reduces the disk writes of the loggers, but lines appear later (see docs/reference/performance.md). Empty: 1s with topicPerNamespace, otherwise 200ms.
   flushInterval: ""
-  # Unacknowledged lines that wait on a node's disk, for each topic, in bytes or as in 1Gi. When the queue is full, reading pauses.
+  # Maximum size of the queue of unacknowledged lines on each node's disk, per topic, in bytes or with a unit such as 1Gi. When the queue is full, the collector pauses reading.
   queueBytes: 256Mi
-  # Directory of the node for the queue and the positions in the log files. Empty: they are lost with the pod, whose successor stores the files' lines again.
+  # Host directory in which the collector stores its queue and its read positions in the log files. Empty: both are lost when the pod is deleted, and the next pod sends all lines in the log files again.
   hostPath: /var/lib/distributed-logger
-  # Directory of the node to which Docker's runtime links the log files, as on minikube and Docker Desktop. auto: /var/lib/docker/containers, unless hostPath is empty. Empty: no node has that runtime.
+  # Host directory that contains the actual log files when the container runtime is Docker, as on minikube and Docker Desktop. auto: /var/lib/docker/containers, unless hostPath is empty. Empty: use this if no node runs Docker.
   dockerPath: auto
   tokenSecret:
-    # Secret in the collector's namespace with a token of the role produce. Empty: api.tokens.clientSecret.
+    # Name of a Secret in the collector's namespace that contains a token with the produce role. Empty: use api.tokens.clientSecret.
     name: ""
-    # Key of the token in that Secret.
+    # Key of the token in the Secret.
     key: token
   caSecret:
-    # Secret in the collector's namespace with the certificate authority of api.tls. Empty: api.tls.secretName.
+    # Name of a Secret in the collector's namespace that contains the CA certificate for api.tls. Empty: use api.tls.secretName.
     name: ""
-    # Key of the certificate in that Secret.
+    # Key of the certificate in the Secret.
     key: ca.crt
   image:
-    # The Collector's image. The distribution contrib will do too.
+    # Repository of the OpenTelemetry Collector image. The contrib distribution also works.
     repository: otel/opentelemetry-collector-k8s
-    # Tag of that image, or its digest (sha256:…). The chart's configuration is written for this version.
+    # Tag or digest (sha256:…) of the Collector image. The chart's Collector configuration is written for this version.
     tag: 0.165.0
-    # When nodes pull that image.
+    # Pull policy of the Collector image.
     pullPolicy: IfNotPresent
-  # More of the Collector's configuration, which is merged over that of the chart. A list replaces the chart's.
+  # Additional Collector configuration, which is merged over the chart's configuration. A list replaces the chart's list instead of extending it.
   extraConfig: {}
-  # Requests and limits. The requests fit a quiet node; for 3 GB of text a day on one node, request 100m and 128Mi.
+  # Resource requests and limits. The default requests are enough for a node that logs little; for a node with 3 GB of logs per day, request 100m and 128Mi.
   resources:
     requests:
       cpu: 25m
       memory: 64Mi
     limits:
       memory: 512Mi
-  # Node labels that a collector's node must have.
+  # Node selector for the collector pods.
   nodeSelector:
     kubernetes.io/os: linux
-  # Tolerations of the collectors' pods. The default tolerates every taint.
+  # Tolerations for the collector pods. The default tolerates every taint.
   tolerations:
     - operator: Exists
-  # Affinity of the collectors' pods. Empty: no Fargate or other virtual nodes.
+  # Affinity of the collector pods. Empty: avoid Fargate and other virtual nodes.
   affinity: {}
-  # Value of a PriorityClass that the chart creates, so that a collector gets onto a full node. 0: none.
+  # Priority value of a PriorityClass that the chart creates, so that a collector can be scheduled on a full node. 0: create no PriorityClass.
   priority: 0
-  # Existing PriorityClass of the collectors' pods, in place of that one.
+  # Name of an existing PriorityClass for the collector pods, to use instead of the one that collector.priority creates.
   priorityClassName: ""
-  # More annotations of the collectors' pods.
+  # Additional annotations for the collector pods.
   podAnnotations: {}
-  # More labels of the collectors' pods.
+  # Additional labels for the collector pods.
   podLabels: {}
-  # Security context of the collectors' pods. Only root can read the nodes' log files. With SELinux, add seLinuxOptions: {type: spc_t}.
+  # Security context for the collector pods. They run as root, because only root can read the log files on the nodes. With SELinux, add seLinuxOptions: {type: spc_t}.
   podSecurityContext:
     runAsUser: 0
     runAsGroup: 0
     seccompProfile:
       type: RuntimeDefault
-  # Security context of the collectors' containers.
+  # Security context of the collector containers.
   containerSecurityContext:
     allowPrivilegeEscalation: false
     readOnlyRootFilesystem: true
@@ -378,30 +378,30 @@ collector:
       drop: [ALL]
 
 consul:
-  # Run Consul servers for the loggers. If false, set externalUrls.
+  # Run Consul servers as part of this release. If false, set externalUrls.
   enabled: true
-  # Addresses of existing Consul servers or agents, such as http://host:8500. They are tried in turn.
+  # URLs of existing Consul servers or agents, such as http://host:8500. The loggers try them in turn.
   externalUrls: []
   tokenSecret:
-    # Secret with the loggers' ACL token for Consul. Empty: no token.
+    # Name of a Secret with the Consul ACL token for the loggers. Empty: no token, unless secrets.generate is set.
     name: ""
-    # Key of the token in that Secret. The chart's own Consul also accepts tokens under keys that begin with this one and a dot, which you need while you replace a token.
+    # Key of the token in the Secret. The bundled Consul also accepts tokens under this key followed by a dot and any suffix, such as token.next, so that you can rotate the token.
     key: token
   tls:
-    # Existing Secret of the type kubernetes.io/tls with ca.crt, for the chart's own Consul: HTTPS for the loggers, mutual TLS between the servers. Empty: unencrypted.
+    # Name of an existing kubernetes.io/tls Secret that includes ca.crt, for the bundled Consul. Setting it enables HTTPS for the loggers, and mutual TLS between the Consul servers. Empty: no encryption, unless secrets.generate is set.
     secretName: ""
     caSecret:
-      # Secret with the certificate authority of an external Consul with https:// addresses. Empty: the authorities that Node trusts.
+      # Name of a Secret with the CA certificate of an external Consul that has https:// URLs. Empty: the certificate authorities that Node.js trusts by default.
       name: ""
-      # Key of the certificate in that Secret.
+      # Key of the certificate in the Secret.
       key: ca.crt
   acl:
     managementSecret:
-      # Existing Secret with the management token of the chart's own Consul, a UUID: turns on ACLs. The chart registers the loggers' token, consul.tokenSecret (also a UUID), with the policy that they need. Empty: no ACLs.
+      # Name of an existing Secret with the management token (a UUID) for the bundled Consul. Setting it enables ACLs. The chart then registers the token in consul.tokenSecret (also a UUID) with the policy that the loggers need. Empty: no ACLs, unless secrets.generate is set.
       name: ""
-      # Key of the token in that Secret.
+      # Key of the token in the Secret.
       key: token
-    # Requests and limits of the container that maintains Consul's policies and tokens. It has its own pod, or with one server and one logger it is in the server's.
+    # Resource requests and limits of the container that manages the Consul ACL policies and tokens. It runs in its own pod, or in the Consul server pod if there is only one server and one logger.
     resources:
       requests:
         cpu: 10m
@@ -410,46 +410,46 @@ consul:
         memory: 128Mi
   gossip:
     keySecret:
-      # Existing Secret with the key (`consul keygen`) that encrypts the gossip of the chart's own Consul. Empty: unencrypted.
+      # Name of an existing Secret with the gossip encryption key (from `consul keygen`) for the bundled Consul. Empty: no encryption, unless secrets.generate is set.
       name: ""
-      # Key of that key in the Secret.
+      # Key in the Secret that holds the encryption key.
       key: key
-  # Number of Consul servers: 1, 3 or 5. docs/how-to/install.md explains how to change it.
+  # Number of Consul servers: 1, 3 or 5. To change it in a running release, follow docs/how-to/install.md.
   replicas: 3
   image:
-    # Consul's image. It must have a shell and curl, like the official one.
+    # Repository of the Consul image. The image must contain a shell and curl, as the official image does.
     repository: hashicorp/consul
-    # Tag of Consul's image, or its digest (sha256:…). Consul 1.17 and later is under the Business Source License.
+    # Tag or digest (sha256:…) of the Consul image. Consul 1.17 and later are licensed under the Business Source License.
     tag: 1.22.7
-    # When nodes pull Consul's image.
+    # Pull policy of the Consul image.
     pullPolicy: IfNotPresent
   persistence:
     # Size of each Consul server's volume.
     size: 1Gi
-    # StorageClass of the volumes. Empty: the cluster's default.
+    # StorageClass of the volumes. Empty: the cluster default.
     storageClass: ""
-  # Requests and limits.
+  # Resource requests and limits.
   resources:
     requests:
       cpu: 100m
       memory: 128Mi
     limits:
       memory: 512Mi
-  # As logger.topologySpread. If the loss of a shared node stops Consul, appends continue while the leader lives, but no logger can take over until the node is back.
+  # What to do when there are fewer nodes than Consul servers; see logger.topologySpread. If a shared node fails and Consul loses its majority, the current leader keeps accepting appends, but no failover is possible until the node is back.
   topologySpread: ScheduleAnyway
-  # Node labels that a Consul server's node must have.
+  # Node selector for the Consul server pods.
   nodeSelector: {}
-  # Tolerations of the Consul servers' pods.
+  # Tolerations for the Consul server pods.
   tolerations: []
-  # Affinity of the Consul servers' pods, in addition to topologySpread.
+  # Affinity of the Consul server pods, in addition to topologySpread.
   affinity: {}
-  # PriorityClass of the Consul servers' pods. Empty: the cluster's default.
+  # PriorityClass of the Consul server pods. Empty: the cluster default.
   priorityClassName: ""
-  # More annotations of the Consul servers' pods.
+  # Additional annotations for the Consul server pods.
   podAnnotations: {}
-  # More labels of the Consul servers' pods.
+  # Additional labels for the Consul server pods.
   podLabels: {}
-  # Security context of the Consul servers' pods, with the user and group of Consul's official image.
+  # Security context for the Consul server pods. The user and group ids match the official Consul image.
   podSecurityContext:
     runAsNonRoot: true
     runAsUser: 100
@@ -458,106 +458,106 @@ consul:
     fsGroupChangePolicy: OnRootMismatch
     seccompProfile:
       type: RuntimeDefault
-  # Security context of the Consul servers' containers.
+  # Security context of the Consul server containers.
   containerSecurityContext:
     allowPrivilegeEscalation: false
     readOnlyRootFilesystem: true
     capabilities:
       drop: [ALL]
-  # More of Consul's configuration, such as {log_level: DEBUG}. It overrides that of the chart.
+  # Additional Consul configuration, such as {log_level: DEBUG}. It overrides the chart's configuration.
   extraConfig: {}
 
 networkPolicy:
-  # Create NetworkPolicies, which need a network plugin that enforces them. Only loggers reach each other's peer ports and Consul. Only the producer, the collector and pods in the namespace labelled distributed-logger/client=FULL_NAME reach the API and the port for Kafka's clients.
+  # Create NetworkPolicies, which require a network plugin that enforces them. Only loggers can then reach the replication ports and Consul. The API and the Kafka port accept only the producer, the collector, and pods in the release namespace that have the label distributed-logger/client=FULL_NAME.
   enabled: false
-  # Admit everybody to both, for example through a Service of the type LoadBalancer.
+  # Allow all sources to reach the API and the Kafka port, for example through a LoadBalancer Service.
   apiForAll: false
-  # Labels of other namespaces whose labelled pods may use the API. Empty: none.
+  # Labels that select other namespaces, in which pods with the client label can also use the API. Empty: no other namespaces.
   clientNamespaces: {}
-  # Labels of the namespace whose pods may scrape metrics. Empty: none.
+  # Labels that select the namespace whose pods can scrape metrics. Empty: no namespace.
   monitoringNamespace: {}
-  # Ports that loggers with a bucket may reach at any address, besides the port of bucket.endpoint: those of AWS, of a proxy, or of the pods behind the endpoint's Service.
+  # Ports that the loggers can connect to at any address when a bucket is configured, in addition to the port in bucket.endpoint. List the ports of AWS, of your proxy, or of the pods behind the endpoint's Service.
   bucketPorts: [443]
   kubernetesApi:
-    # Addresses of the Kubernetes API that the loggers and the collector may reach, as CIDRs. Empty: any address at the ports below.
+    # Address ranges (CIDRs) of the Kubernetes API that the loggers and the collector can connect to. Empty: any address, on the ports in networkPolicy.kubernetesApi.ports.
     cidrs: []
-    # Ports of the Kubernetes API, before and behind its Service.
+    # Ports of the Kubernetes API: both the port of its Service and the target port behind it.
     ports: [443, 6443]
 
 monitoring:
-  # Create a ServiceMonitor for the loggers, and PodMonitors for the producer, the collector and the chart's own Consul. Needs the Prometheus Operator.
+  # Create a ServiceMonitor for the loggers, and PodMonitors for the producer, the collector and the bundled Consul. Requires the Prometheus Operator.
   enabled: false
-  # How often Prometheus scrapes.
+  # Scrape interval.
   interval: 15s
-  # More labels of the monitors, for a Prometheus that selects them by label.
+  # Additional labels for the monitors, for a Prometheus that selects them by label.
   labels: {}
   tokenSecret:
-    # Secret with a token of the role read for Prometheus; needed with api.tokens.forMetrics.
+    # Name of a Secret with a token that has the read role, for Prometheus. Required with api.tokens.forMetrics.
     name: ""
-    # Key of the token in that Secret.
+    # Key of the token in the Secret.
     key: token
   consulTokenSecret:
-    # Secret with a token for Prometheus to read the metrics of the chart's own Consul, a UUID that the chart registers; without it, a Consul with consul.acl is not monitored.
+    # Name of a Secret with a token (a UUID) that Prometheus uses to scrape the bundled Consul. The chart registers the token in Consul. If consul.acl is configured and this token is missing, Consul is not monitored.
     name: ""
-    # Key of the token in that Secret.
+    # Key of the token in the Secret.
     key: token
   rules:
-    # Create a PrometheusRule with the alerts of docs/how-to/runbooks. Needs the Prometheus Operator, and targets with the labels of the monitors.
+    # Create a PrometheusRule with the alerts that docs/how-to/runbooks describes. Requires the Prometheus Operator, and scrape targets with the labels that the chart's monitors add.
     enabled: false
-    # More labels of the PrometheusRule, for a Prometheus that selects rules by label.
+    # Additional labels for the PrometheusRule, for a Prometheus that selects rules by label.
     labels: {}
-    # Address of the runbooks. An alert's runbook_url is this, a slash, and the name of its page.
+    # Base URL of the runbooks. The runbook_url of each alert is this URL, followed by a slash and the file name of the runbook.
     runbooks: docs/how-to/runbooks
     thresholds:
-      # Records that a follower may be behind for 5 minutes.
+      # Alert when a follower is more than this many records behind for 5 minutes.
       followerLagRecords: 10000
-      # Records that a consumer group may be behind in a topic for 15 minutes.
+      # Alert when a consumer group is more than this many records behind in a topic for 15 minutes.
       groupLagRecords: 10000
-      # Seconds that records may wait for a commit. After 5 the leader steps down by itself.
+      # Alert when records wait longer than this many seconds to be committed. After 5 seconds, the leader steps down automatically.
       commitStalledSeconds: 2
-      # Seconds within which 99 of 100 fsyncs must end.
+      # Alert when the 99th percentile of the fsync duration exceeds this many seconds.
       slowFsyncSeconds: 0.1
-      # Changes of the leader within 15 minutes. A rollout of three loggers causes two or three.
+      # Alert when the leader changes more than this many times within 15 minutes. A rollout of three loggers causes two or three changes.
       leaderChanges: 5
-      # Days before its expiry by which a certificate must be renewed. Set less than what your certificates have left when they are renewed.
+      # Alert when a certificate expires within this many days. Choose fewer days than your certificates have left when they are normally renewed.
       certificateExpiringDays: 14
-      # The same, for the critical alert.
+      # Send a critical alert when a certificate expires within this many days.
       certificateAlmostExpiredDays: 2
-      # Part of the volume that must be free.
+      # Alert when less than this fraction of a volume is free.
       diskFreeRatio: 0.15
-      # Hours within which the volume must not be expected to fill up.
+      # Alert when a volume is predicted to be full within this many hours.
       diskFullWithinHours: 4
-      # Part of the appends that may fail because of the loggers.
+      # Alert when more than this fraction of appends fails because of a problem in the loggers.
       appendErrorRatio: 0.05
   dashboard:
     # Create a ConfigMap with the Grafana dashboard.
     enabled: false
-    # Labels by which Grafana's sidecar finds the ConfigMap.
+    # Labels that the Grafana sidecar uses to find the ConfigMap.
     labels:
       grafana_dashboard: "1"
-    # Annotations of the ConfigMap, such as grafana_folder.
+    # Annotations for the ConfigMap, such as grafana_folder.
     annotations: {}
   datasource:
-    # Create a ConfigMap with Grafana data sources of the type Loki: one for each of the collector's topics, or for the default topic without the collector.
+    # Create a ConfigMap with Loki data sources for Grafana: one for each topic of the collector, or one for the default topic if the collector is disabled.
     enabled: false
-    # Labels by which Grafana's sidecar finds the ConfigMap.
+    # Labels that the Grafana sidecar uses to find the ConfigMap.
     labels:
       grafana_datasource: "1"
 
 placement:
-  # Let the leader evict a logger or Consul server from a node that holds their majority, once another node is free. Needs the collector. In a full cluster, a waiting pod may take the evicted pod's place and leave it Pending.
+  # If one node runs a majority of the loggers or of the Consul servers, let the leader evict one of these pods once another node is free. Requires the collector. In a full cluster, another waiting pod may take the freed capacity, and the evicted pod then stays Pending.
   evict: true
-  # Set this if you have removed nodes for good, so that loggers or Consul servers must share one. It ends the warning majority-on-one-node.
+  # Set this if you have permanently removed nodes, so that loggers or Consul servers must share a node. It clears the warning majority-on-one-node.
   fewerNodes: false
 
 rollout:
-  # How an upgrade replaces loggers and Consul servers. RollingUpdate: one at a time. OnDelete: only those that you delete, as you need it while one is down (docs/how-to/upgrade.md).
+  # How an upgrade replaces the logger and Consul server pods. RollingUpdate: one at a time. OnDelete: only when you delete a pod; use this to upgrade while a pod is down (see docs/how-to/upgrade.md).
   strategy: RollingUpdate
-  # Let `helm upgrade` restart a logger or Consul server that the majority needs because another one is down.
+  # Allow `helm upgrade` to restart a logger or Consul server while another one is down, even though the cluster then loses its majority.
   allowDowntime: false
 
-# More objects to create with the release. They are templates: {{ .Release.Name }} stands for its name.
+# Additional Kubernetes objects to create with the release. They are rendered as Helm templates, so you can use {{ .Release.Name }}, for example.
 extraObjects: []
 
-# Leave this as it is. It tells a later chart which defaults `helm upgrade --reuse-values` lacks.
+# Do not change this value. After `helm upgrade --reuse-values`, a newer chart uses it to determine which of its default values are missing.
 valuesRevision: 15
