@@ -55,7 +55,9 @@ const HELP_COLUMNS = 100;
 export function defineCommands() {
   const dlog = withGlobalOptions(
     new Command('dlog')
-      .description('Reads, writes and operates the log of a distributed-logger cluster.')
+      .description(
+        'Searches, reads and writes logs in a distributed-logger cluster, and operates the cluster.',
+      )
       .configureHelp({ helpWidth: HELP_COLUMNS })
       .helpOption('-h, --help', 'show this help')
       .version(`dlog ${VERSION}`, '--version', 'show the version of dlog'),

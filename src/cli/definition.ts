@@ -36,6 +36,6 @@ export const topicOption = () =>
   new Option('--topic <name>', 'topic of the records (default: the default topic)').argParser(topic);
 
 export const partitionOption = (fallback: string) =>
-  new Option('--partition <n>', `partition of that topic (default: ${fallback})`).argParser(
+  new Option('--partition <n>', `partition of the topic (default: ${fallback})`).argParser(
     wholeNumber(0, 999_999),
   );

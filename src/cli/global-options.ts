@@ -16,13 +16,13 @@ export const withGlobalOptions = (dlog: Command) =>
     .addOption(
       new Option(
         '--consul <url>',
-        'find the leader through this Consul server or agent; repeatable (token: $DLOG_CONSUL_TOKEN, or the content of $DLOG_CONSUL_TOKEN_FILE; certificate authorities: $DLOG_CONSUL_CA_FILE)',
+        'find the leader through this Consul server or agent; repeatable (the token comes from $DLOG_CONSUL_TOKEN or $DLOG_CONSUL_TOKEN_FILE, and CA certificates from $DLOG_CONSUL_CA_FILE)',
       ).argParser(all(baseUrl)),
     )
     .addOption(
       new Option(
         '--cluster <name>',
-        'cluster to look up in Consul (default: default), or to export from a bucket',
+        'name of the cluster to look up in Consul (default: default), or of the cluster to export from a bucket',
       ).argParser(id),
     )
     .addOption(
@@ -34,27 +34,27 @@ export const withGlobalOptions = (dlog: Command) =>
     .addOption(
       new Option(
         '-n, --namespace <name>',
-        "with --kube, the namespace of the loggers (default: that of the context, or else where an administrator installed them). In a search, any other namespace selects its pods' lines, and so do several",
+        'with --kube, the namespace of the loggers (default: the namespace of the context, or else the namespace where an administrator installed them). In a search, giving any other namespace, or several namespaces, selects the pod logs of those namespaces',
       ).argParser(listOf(name)),
     )
     .addOption(
       new Option('--kubeconfig <file>', 'kubeconfig to use (default: $KUBECONFIG, or ~/.kube/config)'),
     )
     .addOption(
-      new Option('--context <name>', 'context of the kubeconfig (default: the current one)').argParser(
+      new Option('--context <name>', 'kubeconfig context to use (default: the current context)').argParser(
         notEmpty,
       ),
     )
     .addOption(
       new Option(
         '--release <name>',
-        'Helm release, as NAME or NAMESPACE/NAME, if there are several',
+        'Helm release to use if there are several, as NAME or NAMESPACE/NAME',
       ).argParser(release),
     )
     .addOption(
       new Option(
         '-l, --selector <labels>',
-        "label selector of the loggers' pods, instead of the chart's labels",
+        "label selector that finds the logger pods (default: the chart's labels)",
       ).argParser(notEmpty),
     )
     .addOption(
@@ -67,14 +67,14 @@ export const withGlobalOptions = (dlog: Command) =>
     .addOption(
       new Option(
         '--ca-file <file>',
-        'PEM file of the certificate authorities to trust (default: $DLOG_CA_FILE, or those of Node.js)',
+        'PEM file with the CA certificates to trust (default: $DLOG_CA_FILE, or the CAs that Node.js trusts)',
       ),
     )
     .addOption(
-      new Option('--timeout <time>', 'how long to try, such as 500ms, 30s or 5m')
+      new Option('--timeout <time>', 'how long to keep trying, such as 500ms, 30s or 5m')
         .argParser(timeout)
         .default(DEFAULT_TIMEOUT_MS, '30s'),
     )
-    .addOption(new Option('--json', 'print JSON, for errors too'));
+    .addOption(new Option('--json', 'print output and errors as JSON'));
 
 export type GlobalOptions = ReturnType<ReturnType<typeof withGlobalOptions>['opts']>;

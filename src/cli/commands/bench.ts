@@ -25,10 +25,10 @@ const benchCommand = (dlog: Parent) =>
     .command('bench')
     .summary('measure throughput and latency')
     .description(
-      'Appends records for a while and reports how many were acknowledged per second, and how fast. Then checks that each is in the log at its acknowledged offset. The records stay in the log, so it asks for confirmation first. Gives up when none is acknowledged for --timeout.',
+      'Appends records for a fixed time, and reports the acknowledged records per second and their latency. Then checks that each record is in the log at its acknowledged offset. The records stay in the log, so dlog asks for confirmation first. Fails if no record is acknowledged within --timeout.',
     )
     .option('--size <bytes>', 'size of each record', wholeNumber(LOAD_RECORD_BYTES_MIN, BODY_MAX_BYTES), 100)
-    .option('--seconds <n>', 'duration', wholeNumber(1, 3600), 10)
+    .option('--seconds <n>', 'how long to run', wholeNumber(1, 3600), 10)
     .addOption(topicOption())
     .option('--producers <n>', 'number of concurrent producers', wholeNumber(1, 100), 1)
     .option(
@@ -39,7 +39,7 @@ const benchCommand = (dlog: Parent) =>
     )
     .option(
       '--rate <n>',
-      'records per second of each producer (default: as many as possible); latency then counts from when a record was due',
+      'records per second for each producer (default: as many as possible); latency is then measured from the time at which each record was scheduled',
       wholeNumber(1, 1_000_000),
     )
     .option('--yes', 'do not ask for confirmation')

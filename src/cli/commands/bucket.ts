@@ -55,24 +55,32 @@ const exportCommand = (bucket: Parent) =>
     .command('export')
     .summary('print a topic as JSON lines, or write topics as a Parquet table')
     .description(
-      'Prints the records of a topic in the newest backup as rows of the API, one partition after another. With --format parquet, adds what is new to a table for Spark, Trino or DuckDB, and removes the files of deleted topics. If the URL has several releases, --cluster chooses one for the table.',
+      'Prints the records of a topic from the newest backup as JSON lines in the format of the HTTP API, one partition after another. With --format parquet, adds new records to a table for Spark, Trino or DuckDB, and removes the files of deleted topics. If the URL contains several releases, use --cluster to choose which one to export to the table.',
     )
     .argument('<url>', 'the URL of a bucket, of a log in it, or of one backup', bucketUrl)
     .option(
       '--topic <name>',
-      "topic to export (default: the default topic); for a table also a prefix such as 'pods*', and repeatable (default: all)",
+      "topic to export (default: the default topic). For a table, it is repeatable and can be a prefix such as 'pods*' (default: all topics)",
       all(topicPattern),
     )
-    .option('--partition <n>', 'only this partition', wholeNumber(0, 999_999))
-    .addOption(new Option('--format <format>', 'write a table').choices(['parquet']).conflicts('partition'))
+    .option('--partition <n>', 'export only this partition', wholeNumber(0, 999_999))
+    .addOption(
+      new Option('--format <format>', 'write a table in this format')
+        .choices(['parquet'])
+        .conflicts('partition'),
+    )
     .option('--to <place>', 'folder or S3 prefix of the table', place)
     .option(
       '--retention <time>',
-      "remove the table's days that are older, such as 365d (default: keep all)",
+      'delete days of data older than this from the table, such as 365d (default: keep all)',
       retention,
     )
-    .option('--worker <i/n>', 'do only the share of one of n workers, such as 0/2 and 1/2', worker)
-    .option('--take-over', "export nothing, but let a restored log continue its original's table from now on")
+    .option(
+      '--worker <i/n>',
+      'split the export between n workers and run only one share, such as 0/2 or 1/2',
+      worker,
+    )
+    .option('--take-over', 'instead of exporting, let a restored log take over the table of its original log')
     .option('--yes', 'with --take-over, do not ask for confirmation')
     .addHelpText(
       'after',
@@ -113,12 +121,12 @@ const listCommand = (bucket: Parent) =>
     .command('list')
     .summary('list the backups in a bucket')
     .description(
-      "Lists the newest backup of each log in a bucket, and which logs still need its folder. For a log's folder, lists earlier backups too.",
+      'Lists the newest backup of each log in a bucket, and shows which other logs still depend on its folder. If the URL is the folder of one log, also lists its earlier backups.',
     )
     .argument('<url>', 'the URL of a bucket, or of a log in it', bucketUrl)
     .option(
       '--before <time>',
-      'the last backup of each log before a time, such as 2026-01-31T18:00Z or 2h',
+      'list the last backup of each log before this time, such as 2026-01-31T18:00Z or 2h',
       moment,
     )
     .addHelpText('after', example('dlog bucket list s3://my-bucket/logs'));
@@ -129,9 +137,9 @@ export function addBucketCommands(dlog: Parent): void {
   runs(
     dlog
       .command('backup')
-      .summary('make a backup in the bucket now')
+      .summary('back up the log to the bucket now')
       .description(
-        'Waits until everything that is committed now is in the bucket, and prints the URL of that backup.',
+        'Waits until all records that are committed so far are saved in the bucket, and prints the URL of that backup.',
       )
       .addHelpText('after', example('dlog backup && dlog topics delete orders')),
     { act: backUp, roles: ['operate'] },
@@ -139,7 +147,9 @@ export function addBucketCommands(dlog: Parent): void {
   const bucket = dlog
     .command('bucket')
     .summary('list the backups in a bucket, or export a topic')
-    .description('Reads a bucket, with the endpoint and keys of the AWS_* variables. Needs no logger.')
+    .description(
+      'Reads a bucket directly, using the endpoint and credentials in the AWS_* environment variables. No logger needs to be running.',
+    )
     .addHelpText('after', example('dlog bucket list s3://my-bucket/logs'))
     .helpCommand(false);
   runs(listCommand(bucket), { act: listBucket, roles: [] });

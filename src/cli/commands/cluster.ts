@@ -18,16 +18,18 @@ export function addClusterCommands(dlog: Parent): void {
   const members = dlog
     .command('members')
     .summary('list, add or remove members')
-    .description('Lists the members and how far each is behind the leader.')
+    .description(
+      'Lists the members (the loggers that count towards the majority) and how far each is behind the leader.',
+    )
     .helpCommand(false)
     .addHelpText('after', example('dlog members'));
   runs(members, { act: listMembers, roles: ['read'] });
   runs(
     members
       .command('add')
-      .summary('add loggers to the members, and wait until they are members')
+      .summary('add loggers as members, and wait until they have joined')
       .description(
-        'Adds running loggers to the members, each as soon as it has caught up, and waits until all are members. On Kubernetes, scale the StatefulSet instead.',
+        'Adds running loggers as members. Each logger joins once it has caught up with the leader, and dlog waits until all have joined. On Kubernetes, scale the StatefulSet instead.',
       )
       .argument('<id...>', 'loggers to add', all(id))
       .addHelpText('after', example('dlog members add logger-3 logger-4')),
@@ -38,7 +40,7 @@ export function addClusterCommands(dlog: Parent): void {
       .command('remove')
       .summary('remove members, and wait until they are removed')
       .description(
-        'Removes members and waits until they are removed. You can stop them afterwards. A leader hands over leadership before it is removed. On a terminal, dlog asks first.',
+        'Removes members and waits until the change is complete. You can then stop those loggers. If you remove the leader, it first transfers leadership. On a terminal, dlog asks for confirmation.',
       )
       .argument('<id...>', 'loggers to remove', all(id))
       .addOption(yesOption())
@@ -48,8 +50,8 @@ export function addClusterCommands(dlog: Parent): void {
   runs(
     dlog
       .command('transfer')
-      .summary('hand over leadership')
-      .description('Hands leadership over to another logger, and waits until that logger leads.')
+      .summary('transfer leadership to another logger')
+      .description('Transfers leadership to another logger, and waits until that logger is the leader.')
       .argument('[id]', 'the next leader (default: the most caught-up follower)', id)
       .addHelpText('after', example('dlog transfer logger-1')),
     { act: transfer, roles: ['operate'], writes: true },

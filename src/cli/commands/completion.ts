@@ -30,9 +30,9 @@ export function addCompletionCommand(dlog: Parent): void {
     dlog
       .command('completion')
       .summary('print a completion script for a shell')
-      .description('Prints a completion script. Load it in the start-up file of your shell.')
-      .addArgument(new Argument('<shell>', 'shell to complete in').choices(SHELLS))
-      .argument('[word...]', 'print what may follow in a command line with these words, as the script does')
+      .description('Prints a completion script. Load it in the startup file of your shell.')
+      .addArgument(new Argument('<shell>', 'shell to print the script for').choices(SHELLS))
+      .argument('[word...]', 'print the possible completions after these words; the script uses this')
       .addHelpText(
         'after',
         `

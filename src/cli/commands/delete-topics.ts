@@ -15,7 +15,7 @@ const deleteCommand = (topics: Parent) =>
     .command('delete')
     .summary('delete topics with their records')
     .description(
-      'Deletes topics. Their records cannot be read again. If one of them does not exist, none is deleted. On a terminal, dlog asks first.',
+      'Deletes topics. Their records cannot be read again. If any of the topics does not exist, none is deleted. On a terminal, dlog asks for confirmation.',
     )
     .addOption(yesOption())
     .argument('<name...>', 'topics to delete', all(topic))

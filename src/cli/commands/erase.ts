@@ -23,17 +23,29 @@ const eraseCommand = (dlog: Parent) =>
     .command('erase')
     .summary('remove the bytes of deleted records from every copy')
     .description(
-      'Erases a deleted topic, or the records that trims and tombstones have deleted in a topic. All earlier backups and logs in quarantine go too. Shows its plan, waits, and fails if a copy remains. On a terminal, dlog asks first.',
+      'Permanently erases the bytes of a deleted topic, or of the records in a topic that were deleted by trims and tombstones. Also deletes all earlier backups and all quarantined logs. Prints its plan, waits for the erasure to finish, and fails if any copy remains. On a terminal, dlog asks for confirmation.',
     )
     .argument('[topic]', 'the topic (default: only wait for the last erasure)', topic)
-    .option('--through <offset>', 'first delete the record at this offset and all before it', offset)
-    .option('--partition <n>', 'the partition of that offset, if there are several', wholeNumber(0, 999_999))
-    .option('--from <offset>', 'with --through: tables also lose expired records from this offset on', offset)
-    .option('--table <place>', 'also export the topic to this table, which erases it there', place)
-    .option('--deleted', 'erase a deleted topic that the loggers do not remember')
+    .option('--through <offset>', 'first delete the record at this offset and all earlier records', offset)
+    .option(
+      '--partition <n>',
+      'the partition that --through refers to, if the topic has several',
+      wholeNumber(0, 999_999),
+    )
+    .option(
+      '--from <offset>',
+      'with --through, also erase expired records from Parquet tables, starting at this offset',
+      offset,
+    )
+    .option(
+      '--table <place>',
+      'also erase the records from this Parquet table, by exporting the topic to it',
+      place,
+    )
+    .option('--deleted', 'erase a deleted topic that the loggers no longer know about')
     .option(
       '--lost <folder>',
-      'also erase in the folder of this lost log, from which the log was restored; repeatable',
+      'also erase from this bucket folder, which belongs to a lost log that the current log was restored from; repeatable',
       all(notEmpty),
     )
     .addOption(yesOption())

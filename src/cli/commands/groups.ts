@@ -14,18 +14,24 @@ import { jsonLine, line, table } from '../output.ts';
 const resetCommand = (groups: Parent) =>
   groups
     .command('reset')
-    .summary('set where a group continues')
-    .description('Sets the next record that a group reads, in all partitions. Stop its members first.')
+    .summary('reset the offsets of a group')
+    .description(
+      'Sets the offset at which a consumer group resumes reading, in all partitions. Stop the consumers of the group first.',
+    )
     .argument('<group>', 'id of the group', notEmpty)
     .addOption(
-      new Option('--to <position>', 'earliest, latest, an offset, or a time as for dlog tail --since')
+      new Option(
+        '--to <position>',
+        'earliest, latest, an offset, or a time in any format that dlog tail --since accepts',
+      )
         .argParser(position)
         .makeOptionMandatory(),
     )
     .addOption(
-      new Option('--topic <name>', 'only in this topic (default: all that the group has read)').argParser(
-        topic,
-      ),
+      new Option(
+        '--topic <name>',
+        'reset only this topic (default: all topics that the group has read)',
+      ).argParser(topic),
     )
     .addHelpText(
       'after',
@@ -39,7 +45,7 @@ const deleteCommand = (groups: Parent) =>
     .command('delete')
     .summary('delete a group')
     .description(
-      'Deletes the offsets of a group in all topics. Stop its members first. On a terminal, dlog asks first.',
+      'Deletes the offsets of a consumer group in all topics. Stop the consumers of the group first. On a terminal, dlog asks for confirmation.',
     )
     .argument('<group>', 'id of the group', notEmpty)
     .addOption(yesOption())
@@ -49,7 +55,9 @@ export function addGroupCommands(dlog: Parent): void {
   const groups = dlog
     .command('groups')
     .summary('list, describe, reset or delete consumer groups')
-    .description('Lists the consumer groups, and how many records each has still to read.')
+    .description(
+      'Lists the consumer groups and their lag: the number of records that each group has not read yet.',
+    )
     .helpCommand(false)
     .addHelpText('after', example('dlog groups'));
   runs(groups, { act: listGroups, roles: ['read'] });
@@ -57,7 +65,9 @@ export function addGroupCommands(dlog: Parent): void {
     groups
       .command('list')
       .summary('list the groups, as dlog groups does')
-      .description('Lists the consumer groups, and how many records each has still to read.')
+      .description(
+        'Lists the consumer groups and their lag: the number of records that each group has not read yet.',
+      )
       .addHelpText('after', example('dlog groups list')),
     { act: listGroups, roles: ['read'] },
   );
@@ -65,7 +75,7 @@ export function addGroupCommands(dlog: Parent): void {
     groups
       .command('describe')
       .summary('show the offsets and members of a group')
-      .description('Shows how far a group is in each partition, and its members.')
+      .description('Shows the position of a consumer group in each partition, and the members of the group.')
       .argument('<group>', 'id of the group', notEmpty)
       .addHelpText('after', example('dlog groups describe billing')),
     { act: describeGroup, roles: ['read'] },

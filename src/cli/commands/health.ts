@@ -24,11 +24,11 @@ const INSPECT_TIMEOUT_MS = 8000;
 const healthCommand = (dlog: Parent) =>
   dlog
     .command('health')
-    .summary('check the cluster; fails if something is wrong')
+    .summary('check the health of the cluster; fails if there is a problem')
     .description(
-      'Asks every logger that it can reach. Exits with 0 if there is a leader, all members are connected, Consul answers, and no logger has a warning, such as a volume that is nearly full or a damaged log. On Kubernetes, all loggers and Consul servers must also be ready, and spread over the nodes. Otherwise prints what is wrong and the pages with the steps, and exits with 1.',
+      'Checks every logger that dlog can reach. Exits with 0 if there is a leader, all members are connected, Consul responds, and no logger reports a warning, such as a nearly full volume or a damaged log. On Kubernetes, all loggers and Consul servers must also be ready and spread over the nodes. Otherwise, prints the problems and their runbooks, and exits with 1.',
     )
-    .option('--wait', 'wait until nothing is wrong, for up to --timeout')
+    .option('--wait', 'wait until the cluster is healthy, for up to --timeout')
     .addHelpText('after', examples('dlog health', 'dlog health --wait --timeout 5m   # after an update'));
 
 type HealthOptions = OptionsOf<typeof healthCommand>;

@@ -25,11 +25,11 @@ export function addForwardCommand(kafka: Parent): void {
   runs(
     kafka
       .command('forward')
-      .summary("let Kafka's clients on this machine reach loggers on Kubernetes")
+      .summary('let Kafka clients on this machine reach loggers on Kubernetes')
       .description(
-        "Serves Kafka's clients at 127.0.0.1 until it is interrupted, through port-forwards to every logger. kubectl port-forward cannot do that, because clients go on to the addresses of the pods. Needs --kube. The local side has no TLS; clients log in with their own token.",
+        'Accepts Kafka clients at 127.0.0.1 until you interrupt it, and forwards their connections to all loggers through port-forwards. kubectl port-forward does not work for this, because clients go on to connect to the pod addresses. Requires --kube. The local port does not use TLS, and clients authenticate with their own token.',
       )
-      .option('--port <n>', 'local port; 0 takes a free one', wholeNumber(0, 65_535), KAFKA_PORT)
+      .option('--port <n>', 'local port; 0 picks a free port', wholeNumber(0, 65_535), KAFKA_PORT)
       .addHelpText('after', example('dlog kafka forward --kube --namespace logs')),
     { act: forward, roles: [], check: ({ global }) => (global.kube ? null : 'kafka forward needs --kube') },
   );

@@ -52,17 +52,17 @@ interface NodeReport {
 export function addKafkaCommands(dlog: Parent): void {
   const kafka = dlog
     .command('kafka')
-    .summary("check or forward the addresses for Kafka's clients")
+    .summary('check or forward the addresses that Kafka clients use')
     .addHelpText('after', example('dlog kafka check 127.0.0.1:9092'))
     .helpCommand(false);
   runs(
     kafka
       .command('check')
-      .summary("check that Kafka's clients can reach every logger")
+      .summary('check that Kafka clients can reach every logger')
       .description(
-        "Connects to a logger as Kafka's clients do, and then to the address that each logger advertises to them. Run it where the clients run. Exits with 1 if they could not use every logger.",
+        'Connects to a logger as a Kafka client would, and then to the address that each logger advertises. Run this command where your clients run. Exits with 1 if a client could not use every logger.',
       )
-      .argument('<address>', "host:port for Kafka's clients", hostPort)
+      .argument('<address>', 'Kafka bootstrap server, as host:port', hostPort)
       .addHelpText('after', example('dlog kafka check 127.0.0.1:9092')),
     { act: checkKafka, roles: ['read'], check: checkTarget },
   );

@@ -37,24 +37,45 @@ const tailCount = (text: string): number => (text === '-1' ? ALL : wholeNumber(0
 const logsCommand = (dlog: Parent) =>
   matching
     .withMatchOptions(dlog.command('logs'))
-    .summary("print pods' lines, as kubectl logs and stern do")
+    .summary('print pod logs, like kubectl logs and stern')
     .description(
-      "Prints the lines and Events of pods, also of those that are gone, in the order of time. A terminal gets the last 1,000 unless --since or --tail is given. The first word may also be the bare name of a pod or workload, or an expression for pods' names such as . or ^web-. Uses --kube unless a URL names the loggers. As kubectl dlog, it needs no command.",
+      'Prints the log lines and Kubernetes Events of pods in time order, including pods that no longer exist. On a terminal, prints the last 1,000 lines unless you give --since or --tail. The first argument can also be the plain name of a pod or workload, or a regular expression for pod names, such as . or ^web-. Connects with --kube unless you give a URL. When you run it as kubectl dlog, you can omit the word logs.',
     )
     // dlog itself parses these two.
-    .option('-n, --namespace <name>', "namespace of the pods; repeatable (default: the context's)")
-    .option('-l, --selector <labels>', "labels of the pods, such as 'app=web,env in (a,b)'")
-    .option('-A, --all-namespaces', 'all namespaces that you may read')
+    .option(
+      '-n, --namespace <name>',
+      'namespace of the pods; repeatable (default: the namespace of the context)',
+    )
+    .option('-l, --selector <labels>', "label selector for pods, such as 'app=web,env in (a,b)'")
+    .option('-A, --all-namespaces', 'include all namespaces that you can read')
     .option('-c, --container <name>', 'only this container; repeatable (default: all)', listOf(name))
-    .option('-E, --exclude-container <regex>', 'not the containers that match; repeatable', all(String))
-    .option('--exclude-pod <regex>', 'not the pods that match; repeatable', all(String))
-    .option('-i, --include <regex>', 'only the lines that match; repeatable', all(String))
-    .option('-e, --exclude <regex>', 'not the lines that match; repeatable', all(String))
-    .addOption(new Option('-f, --follow', 'then print lines as they arrive').conflicts(['until', 'previous']))
-    .option('-p, --previous', 'only the last run that has ended, of each container')
+    .option(
+      '-E, --exclude-container <regex>',
+      'exclude containers that match this regular expression; repeatable',
+      all(String),
+    )
+    .option(
+      '--exclude-pod <regex>',
+      'exclude pods that match this regular expression; repeatable',
+      all(String),
+    )
+    .option(
+      '-i, --include <regex>',
+      'print only lines that match this regular expression; repeatable',
+      all(String),
+    )
+    .option(
+      '-e, --exclude <regex>',
+      'exclude lines that match this regular expression; repeatable',
+      all(String),
+    )
+    .addOption(
+      new Option('-f, --follow', 'keep printing new lines as they arrive').conflicts(['until', 'previous']),
+    )
+    .option('-p, --previous', 'print the logs of the last terminated instance of each container')
     .option(
       '--tail <n>',
-      'only the last n lines of all pods together, or -1 for all; Events do not count',
+      'print only the last n lines across all pods, or -1 for all lines; Events do not count towards n',
       tailCount,
     )
     .option('--plain', 'print only the lines as they were written, without Events')

@@ -17,17 +17,21 @@ export const withMatchOptions = (command: Command) =>
   command
     .argument(
       '[query...]',
-      'what to find (default: everything); the first or last words may name workloads, such as deploy/checkout, sts/db, ds/agent, cronjob/backup, job/migrate or pod/db-0',
+      'search query (default: everything); it can begin or end with workloads, such as deploy/checkout, sts/db, ds/agent, cronjob/backup, job/migrate or pod/db-0',
       all(utf8),
     )
-    .option('--since <time>', 'only events since this age, time or date, as for dlog tail --since', moment)
-    .option('--until <time>', 'only events before this age, time or date', moment)
+    .option(
+      '--since <time>',
+      'only lines since this age, time or date, such as 10m or 14:02; see dlog tail --help',
+      moment,
+    )
+    .option('--until <time>', 'only lines before this age, time or date', moment)
     .option(
       '--topic <name>',
-      `topic, or a prefix such as 'app-*'; repeatable (default: the default topic, and with a namespace or workload also ${PODS_TOPIC}; where namespaces have topics, all that you may read)`,
+      `topic to search, or a prefix such as 'app-*'; repeatable (default: the default topic, plus the topic ${PODS_TOPIC} if you give a namespace or workload; if each namespace has its own topic, all such topics that you can read)`,
       listOf(topicPattern),
     )
-    .addOption(new Option('--all-topics', 'all topics that the token may read').conflicts('topic'));
+    .addOption(new Option('--all-topics', 'search all topics that your token can read').conflicts('topic'));
 
 export type MatchOptions = ReturnType<ReturnType<typeof withMatchOptions>['opts']>;
 

@@ -41,11 +41,11 @@ export function addPageCommand(dlog: Parent): void {
   const ofQuery = searching<Options>((context) => serve(context, searchOf(context)));
   runs(
     withMatchOptions(dlog.command('page'))
-      .summary('open the page, a link or a query in a browser, with your identity')
+      .summary('open the web UI in a browser, with your permissions')
       .description(
-        'Serves the page at 127.0.0.1 until it is interrupted, and prints its address. In a terminal it also opens a browser. The page can do what dlog can, and continues at another logger if one fails. In place of a query, give a link from the page or from an alert: dlog opens its search on your loggers, and never contacts its host.',
+        'Serves the web UI at 127.0.0.1 until you interrupt it, and prints its address. On a terminal, also opens a browser. The web UI has the same permissions as dlog, and switches to another logger if one fails. Instead of a query, you can pass a link from the web UI or from an alert. dlog then runs the search from that link on your loggers, and never contacts the host in the link.',
       )
-      .option('--port <n>', 'local port; 0 takes a free one', wholeNumber(0, 65_535), 0)
+      .option('--port <n>', 'local port; 0 picks a free port', wholeNumber(0, 65_535), 0)
       .addHelpText('after', examples('dlog page --kube', "dlog page --kube '?topic=pods*&q=timeout'")),
     {
       ...ofQuery,

@@ -29,14 +29,14 @@ const WORKLOADS_MAX = 3;
 
 const patternsCommand = (dlog: Parent) =>
   withMatchOptions(dlog.command('patterns'))
-    .summary('group records by their message, and find what changed')
+    .summary('group records by message pattern, and show what changed')
     .description(
-      'Groups the records that match a query, as for dlog search, by their message with the varying parts masked. Prints the count, level and trend of each pattern, with an example. To keep or hide a pattern in a search, write _pattern:"PATTERN" or NOT _pattern:"PATTERN".',
+      'Groups the records that match a query (see dlog search) into patterns: messages that differ only in variable parts, such as ids and numbers. Prints the count, level and trend of each pattern, with an example. To include or exclude a pattern in a search, write _pattern:"PATTERN" or NOT _pattern:"PATTERN".',
     )
     .addOption(
       new Option(
         '--changed',
-        `the rows of dlog trouble, then crashes, rollouts, and what is new, rising or stopped against the equally long period before --since (default: ${CHANGES_SINCE})`,
+        `show what changed after --since (default: ${CHANGES_SINCE}), compared with the preceding period of the same length: failing workloads as in dlog trouble, crashes, rollouts, and patterns that are new, rising or stopped`,
       ),
     )
     .option(

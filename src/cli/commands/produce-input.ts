@@ -30,44 +30,47 @@ const HEAD_BYTES = 1023;
 export const produceCommand = (dlog: Parent) =>
   dlog
     .command('produce')
-    .summary('append texts, or the lines of a file or of stdin')
+    .summary('append records from arguments, a file or stdin')
     .description(
-      `Appends each text as a record. Without texts, or with -, appends each line of stdin. Every record is stored exactly once and in order, even if the leader changes. Gives up when none is acknowledged for --timeout.
+      `Appends each argument as a record. Without arguments, or with -, appends each line of stdin. Every record is stored exactly once and in order, even if the leader changes. Fails if no record is acknowledged within --timeout.
 
-Lines end with LF or CR LF, which is not part of the record. A byte order mark is dropped, and valid UTF-16 that begins with one becomes UTF-8. A --file that is one JSON array, of objects or on several lines, gives its elements, and a compressed file or an archive is rejected, unless --whole or --delimiter is given. All other bytes are sent unchanged, UTF-8 or not. A record of more than 64 MiB is rejected as record-too-large.
+Lines end with LF or CR LF, which is not part of the record. A byte order mark is removed, and valid UTF-16 input that begins with one is converted to UTF-8. If --file is a single JSON array that contains objects or spans several lines, each element becomes a record. A compressed file or an archive is rejected. --whole and --delimiter turn off this handling of arrays, compressed files and archives. All other bytes are sent unchanged, even if they are not valid UTF-8. A record of more than 64 MiB is rejected as record-too-large.
 
-With --non-blocking, dlog never ends or stops reading before its input ends, so the program that writes to it lives on. It cuts long lines, skips blank ones, keeps 16 MiB through an outage, and drops and reports the rest.`,
+With --non-blocking, dlog keeps reading until its input ends, so it never blocks or breaks the program that writes to the pipe. It truncates long lines and skips blank lines. During an outage, it buffers up to 16 MiB, and then drops further lines and reports the loss.`,
     )
     .argument('[text...]', 'records to append, or -')
     .option('--file <file>', 'read this file instead of stdin')
     .addOption(topicOption())
     .addOption(partitionOption('0'))
-    .addOption(new Option('--key <key>', 'key of every record').argParser(utf8))
+    .addOption(new Option('--key <key>', 'key to set on every record').argParser(utf8))
     .addOption(
-      new Option('--header <key=value>', 'header of every record; repeatable').argParser(all(header)),
+      new Option('--header <key=value>', 'header to add to every record; repeatable').argParser(all(header)),
     )
     .addOption(
-      new Option('--key-delimiter <text>', 'what separates the key from the value in each record, such as :')
+      new Option(
+        '--key-delimiter <text>',
+        'separator between the key and the value in each record, such as :',
+      )
         .argParser(delimiter)
         .conflicts('key'),
     )
     .addOption(
       new Option(
         '--delimiter <text>',
-        'what separates the records, instead of line ends: \\0, \\t, \\n\\n or any text',
+        'separator between records, instead of line endings: \\0, \\t, \\n\\n or any text',
       ).argParser(delimiter),
     )
     .addOption(new Option('--whole', 'append the whole input as one record').conflicts('delimiter'))
     .addOption(
       new Option(
         '--json-input',
-        'each line is a record in JSON, with its key and headers, as dlog tail --json prints it',
+        'read each line as a JSON record with its key and headers, in the format of dlog tail --json',
       ).conflicts(['key', 'header', 'keyDelimiter', 'delimiter', 'whole']),
     )
     .addOption(
       new Option(
         '--non-blocking',
-        "for a program's log in a pipe: drop lines rather than fail or make it wait",
+        'when piping the log of a program, drop lines instead of failing or blocking the program',
       ).conflicts(['file', 'key', 'header', 'keyDelimiter', 'delimiter', 'whole', 'jsonInput']),
     )
     .addHelpText(

@@ -10,11 +10,11 @@ import { jsonLine, line } from '../output.ts';
 const raiseCommand = (dlog: Parent) =>
   dlog
     .command('raise-format')
-    .summary('raise the format level, when a warning asks for it')
+    .summary('raise the format level of the stored data when a warning requests it')
     .description(
-      'Raises the format level of the log. The level never falls, so you can no longer roll back to a release that does not open it. On a terminal, dlog asks first.',
+      'Raises the format level of the log. The level cannot be lowered again, so you can no longer roll back to a release that does not support it. On a terminal, dlog asks for confirmation.',
     )
-    .argument('<level>', 'the level that the warning names', wholeNumber(1, 999))
+    .argument('<level>', 'the level given in the warning', wholeNumber(1, 999))
     .addOption(yesOption())
     .addHelpText('after', example('dlog raise-format 9'));
 

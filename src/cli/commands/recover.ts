@@ -12,24 +12,24 @@ import { showLeader } from './show-leader.ts';
 const giveUpCommand = (dlog: Parent) =>
   dlog
     .command('give-up')
-    .summary('elect a leader without the offsets in doubt')
+    .summary('discard records that only a missing member may have, to allow an election')
     .description(
-      'Names the offsets that only a missing member may still have, if they prevent an election. Given exactly those, gives up their records and waits for a leader. On a terminal, dlog asks first.',
+      'Without an argument, prints the offsets that block an election because only a missing member may still have their records. If you pass exactly those offsets, discards their records and waits for a leader. On a terminal, dlog asks for confirmation.',
     )
-    .argument('[offsets]', 'the offsets in doubt (default: only name them)', offsetRange)
+    .argument('[offsets]', 'the offsets to give up (default: only print them)', offsetRange)
     .addOption(yesOption())
     .addHelpText('after', example('dlog give-up 1200-1215'));
 
 const rebuildCommand = (dlog: Parent) =>
   dlog
     .command('rebuild')
-    .summary('continue without members that are lost for good')
+    .summary('continue without members that are permanently lost')
     .description(
-      'Lets a logger write a lost register again with the members that are connected to it, and waits for a leader. Records that only the other members have are lost. On a terminal, dlog asks first.',
+      'Makes a logger recreate a lost register (the Consul key that names the leader and the members) with only the members that are connected to it, and waits for a leader. Records that exist only on the other members are lost. On a terminal, dlog asks for confirmation.',
     )
     .argument('<id>', 'a logger that still has its data', id)
-    .option('--empty', 'begin with an empty log; refused while a logger with records is connected')
-    .option('--ignore-backup', 'continue although the bucket has newer records')
+    .option('--empty', 'start with an empty log; rejected while any connected logger has records')
+    .option('--ignore-backup', 'continue even if the bucket has newer records')
     .addOption(yesOption())
     .addHelpText('after', example('dlog rebuild logger-0'));
 

@@ -35,57 +35,52 @@ const searchCommand = (dlog: Parent) =>
   withMatchOptions(dlog.command('search'))
     .summary('find records by their content')
     .description(
-      "Prints the newest 100 records that match, newest first. The query has Lucene's syntax: words, phrases in quotes, field:value, ranges, AND, OR, NOT, wildcards and /expressions/. With -n and a name, covers the pods of that namespace. A terminal gets time, level, the pod and its line, or else service and message; a pipe gets rows of JSON.",
+      'Prints the newest 100 matching records, newest first. Queries use Lucene syntax: words, phrases in quotes, field:value, ranges, AND, OR, NOT, wildcards and /regular expressions/. -n NAME searches the pod logs of that namespace. On a terminal, each row shows the time, the level, and either the pod and its log line or the service and its message. In a pipe, each row is a JSON object.',
     )
     .option(
       '-n, --last <n>',
-      'print this many (default: 100, or 10 before following)',
+      'number of matches to print (default: 100, or 10 with --follow)',
       wholeNumber(0, 999_999_999),
     )
-    .addOption(new Option('--all', 'print all that match').conflicts('last'))
+    .addOption(new Option('--all', 'print all matches').conflicts('last'))
     .addOption(new Option('--oldest-first', 'begin with the oldest match').conflicts('follow'))
     .addOption(
       new Option(
         '--sort <order>',
-        'by when records were stored, or by the time of their events (default: stored)',
+        'sort by when each record was stored, or by the timestamp of its log line (default: stored)',
       ).choices(SEARCH_SORTS),
     )
     .addOption(
       new Option(
         '-f, --follow',
-        'print the last matches in their order, and then new ones as they are committed',
+        'print the latest matches, oldest first, and then keep printing new matches as they are committed',
       ).conflicts(['until', 'afterContext', 'beforeContext', 'around']),
     )
     .option(
       '-A, --after-context <n>',
-      'also print this many lines of the same source after each match, and the oldest match first',
+      'also print this many lines from the same source after each match; matches are then printed oldest first',
       lines,
     )
-    .option('-B, --before-context <n>', 'the same before each match', lines)
-    .option('-C, --around <n>', 'both', lines)
+    .option('-B, --before-context <n>', 'like --after-context, but for the lines before each match', lines)
+    .option('-C, --around <n>', 'print this many lines both before and after each match', lines)
     .option(
       '--same <field>',
-      "what makes a source; repeatable, or '' for all lines (default: pod and container, file, or service and host)",
+      "field that context lines must have in common with the match; repeatable, or '' for all lines (default: pod and container, file, or service and host)",
       listOf(String),
     )
     .addOption(
-      new Option('-c, --count', 'print only how many match; on a terminal, also when').conflicts([
-        'last',
-        'follow',
-        'format',
-        'plain',
-        'after',
-        'before',
-        'around',
-      ]),
+      new Option(
+        '-c, --count',
+        'print only the number of matches; on a terminal, also show how they are spread over time',
+      ).conflicts(['last', 'follow', 'format', 'plain', 'after', 'before', 'around']),
     )
     .addOption(
       new Option(
         '--plain',
-        "print only the lines as they were written, without a shipper's envelope",
+        'print only the original log lines, without the metadata that a log shipper added',
       ).conflicts('format'),
     )
-    .option('--format <template>', 'print records like this, as for dlog tail --format', format)
+    .option('--format <template>', 'print each record in this format; see dlog tail --help', format)
     .addHelpText(
       'after',
       examples(

@@ -21,7 +21,7 @@ export function addServerCommands(dlog: Parent): void {
       .command('serve')
       .summary('run one logger')
       .description(
-        'Runs one logger until SIGTERM or Ctrl-C. It takes no options: variables such as DLOG_ID, DLOG_PEERS and DLOG_CONSUL_URLS configure it, as in the image.',
+        'Runs one logger until it receives SIGTERM or Ctrl-C. This command has no options. Configure it with environment variables such as DLOG_ID, DLOG_PEERS and DLOG_CONSUL_URLS, as in the container image.',
       )
       .addHelpText(
         'after',
@@ -32,7 +32,9 @@ export function addServerCommands(dlog: Parent): void {
 }
 
 export function addMcpCommand(dlog: Parent): void {
-  const mcp = dlog.command('mcp').summary('let a coding agent search with your rights, by MCP on stdio');
+  const mcp = dlog
+    .command('mcp')
+    .summary('run an MCP server on stdio, so that a coding agent can search with your permissions');
   runs(mcp.addHelpText('after', example('dlog mcp --kube')), { act: async () => {}, roles: [] });
 }
 

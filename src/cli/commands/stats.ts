@@ -41,14 +41,14 @@ const statsCommand = (dlog: Parent) =>
   withMatchOptions(dlog.command('stats'))
     .summary('count and measure the records that match a query')
     .description(
-      'Counts the records that match a query, as for dlog search, in groups by their fields. With --field, also prints the sum, average, minimum, maximum and percentiles of a number, duration or size. On a terminal, a small histogram shows each group over time.',
+      'Counts the records that match a query (see dlog search), optionally grouped by fields. With --field, also prints the sum, average, minimum, maximum and percentiles of a field that contains a number, duration or size. On a terminal, a small histogram shows each group over time.',
     )
     .option('--by <field>', 'group by the values of this field; repeatable', listOf(notEmpty))
     .option('--field <name>', 'the field to measure', notEmpty)
-    .option('--percentiles <list>', 'of that field (default: 50,95,99)', listOf(percent))
+    .option('--percentiles <list>', 'percentiles of --field to print (default: 50,95,99)', listOf(percent))
     .option(
       '--sort <statistic>',
-      'largest first by count, sum, avg, min, max, or a percentile such as p95 (default: count)',
+      'sort the groups in descending order by count, sum, avg, min, max, or a percentile such as p95 (default: count)',
       sort,
     )
     .option(
@@ -58,7 +58,7 @@ const statsCommand = (dlog: Parent) =>
     )
     .option(
       '--buckets <n>',
-      'divide the time into at most this many buckets, and print a row for each',
+      'divide the time range into at most this many intervals, and print a row for each interval',
       wholeNumber(1, SEARCH_PARAMETERS.buckets.max),
     )
     .addHelpText(
@@ -75,9 +75,9 @@ const fieldsCommand = (dlog: Parent) =>
   withMatchOptions(dlog.command('fields'))
     .summary('list the fields of records, with their most frequent values')
     .description(
-      'Lists the fields of the newest 10,000 records that match a query, as for dlog search. For more values of one field, use dlog stats --by.',
+      'Lists the fields of the newest 10,000 records that match a query (see dlog search). To see more values of one field, use dlog stats --by.',
     )
-    .option('--all', 'look at all records that match')
+    .option('--all', 'examine all matching records')
     .option(
       '--limit <n>',
       'print this many fields (default: 100)',

@@ -14,10 +14,10 @@ const statusCommand = (dlog: Parent) =>
   dlog
     .command('status')
     .summary('show role, leader, epoch, offsets and members')
-    .description('Shows the status of one logger: the one that --url names, or any that answers.')
+    .description('Shows the status of one logger: the logger at --url, or any logger that responds.')
     .option(
       '-w, --watch',
-      'follow the status until interrupted: redrawn on a terminal, otherwise a line for each change. If the logger fails, another member answers',
+      'keep showing the status until interrupted. A terminal is redrawn; otherwise each change prints a line. If the logger fails, dlog switches to another member',
     )
     .addHelpText('after', example('dlog status --watch'));
 
@@ -26,9 +26,9 @@ export function addStatusCommands(dlog: Parent): void {
   runs(
     dlog
       .command('history')
-      .summary('show who led, for how long, and why it changed')
+      .summary('show past leaders and why leadership changed')
       .description(
-        'Lists the last leaderships, the latest first, with the reason for each change and how long there was no leader and no write was accepted.',
+        'Lists the recent leaders, newest first. For each leader change, shows the reason, how long there was no leader, and how long writes were not accepted.',
       )
       .addHelpText('after', example('dlog history')),
     { act: showHistory, roles: ['read'] },

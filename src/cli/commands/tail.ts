@@ -36,12 +36,12 @@ const tailCommand = (dlog: Parent) =>
     .command('tail')
     .summary('print records')
     .description(
-      'Prints the last ten records, or those from an offset or a time on. On a terminal, offset, time and key precede each value.',
+      'Prints the last ten records, or all records from a given offset or time. On a terminal, each value is preceded by its offset, time and key.',
     )
     .addOption(
       new Option(
         '-n, --last <n>',
-        'start with the last n records, or the last n that match or are after --since (default: 10)',
+        'start with the last n records, counting only records that match the filters and --since (default: 10)',
       )
         .argParser(wholeNumber(0, 999_999_999))
         .conflicts('from'),
@@ -53,28 +53,28 @@ const tailCommand = (dlog: Parent) =>
     )
     .option(
       '--since <time>',
-      "start with the first record since this date, such as 2026-01-31 or 2026-01-31T12:00Z (local time without a zone), this time of day, such as 14:02, this Unix time, or of this age by this machine's clock, such as 90s, 10m, 2h or 1d",
+      'start at this time: a date such as 2026-01-31 or 2026-01-31T12:00Z (local time if it has no zone), a time of day such as 14:02, a Unix timestamp, or an age such as 90s, 10m, 2h or 1d (by the clock of this machine)',
       moment,
     )
     .option('-f, --follow', 'keep printing records as they are committed')
-    .option('--to <offset>', 'last record to print', exactOffset)
+    .option('--to <offset>', 'offset of the last record to print', exactOffset)
     .addOption(
-      new Option('--until <time>', 'end before this date or age, written as for --since')
+      new Option('--until <time>', 'stop before this time, in any format that --since accepts')
         .argParser(moment)
         .conflicts('follow'),
     )
-    .option('--count <n>', 'end after n records', wholeNumber(1, 999_999_999))
+    .option('--count <n>', 'stop after n records', wholeNumber(1, 999_999_999))
     .option('--key <key>', 'print only records with this key', utf8)
     .option(
       '--grep <pattern>',
       'print only records whose value or key matches this JavaScript regular expression, such as "(?i:error)"; bytes that are not UTF-8 match as U+FFFD',
       pattern,
     )
-    .option('--format <template>', 'print records like this, with the fields below', format)
+    .option('--format <template>', 'print each record in this format, using the fields listed below', format)
     .addOption(
       new Option(
         '-g, --group <id>',
-        'continue where this consumer group is, or else at the start or --from, and commit what was printed',
+        'resume from the committed offset of this consumer group (or from --from or the beginning if it has none), and commit the offsets of the printed records',
       )
         .argParser(notEmpty)
         .conflicts(['last', 'since']),

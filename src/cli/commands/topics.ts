@@ -12,15 +12,18 @@ import { jsonLine, table } from '../output.ts';
 import { addDeleteTopicsCommand } from './delete-topics.ts';
 import { addTrimCommand } from './trim.ts';
 
-const setting = () => new Option('--set <name=value>', 'a setting; repeatable').argParser(all(header));
+const setting = () =>
+  new Option('--set <name=value>', 'topic setting, such as retention.ms=7d; repeatable').argParser(
+    all(header),
+  );
 const partitionCount = wholeNumber(1, 999_999);
 
 const createCommand = (topics: Parent) =>
   topics
     .command('create')
     .summary('create topics that do not exist')
-    .description('Creates topics. Those that exist already are left as they are.')
-    .argument('<name...>', 'names: letters, digits, dots, dashes and underscores', all(topic))
+    .description('Creates topics. Topics that already exist are not changed.')
+    .argument('<name...>', 'topic names, made of letters, digits, dots, dashes and underscores', all(topic))
     .option('--partitions <n>', 'number of partitions (default: 1)', partitionCount)
     .addOption(setting())
     .addHelpText(
@@ -36,12 +39,12 @@ const alterCommand = (topics: Parent) =>
     .command('alter')
     .summary('add partitions to a topic, or change its settings')
     .description(
-      "Changes a topic. The settings are Kafka's, such as retention.ms, retention.bytes, cleanup.policy, delete.retention.ms, message.timestamp.type and max.message.bytes. search.pattern and search.timezone say how searches read its lines.",
+      'Changes a topic. The settings have the same names as in Kafka, such as retention.ms, retention.bytes, cleanup.policy, delete.retention.ms, message.timestamp.type and max.message.bytes. In addition, search.pattern and search.timezone control how searches parse the lines of the topic.',
     )
     .argument('<name>', 'the topic', topic)
-    .option('--partitions <n>', 'new number of partitions; it can only rise', partitionCount)
+    .option('--partitions <n>', 'new number of partitions; it can only increase', partitionCount)
     .addOption(setting())
-    .option('--unset <name>', 'a setting to take back; repeatable', all(notEmpty))
+    .option('--unset <name>', 'setting to reset to its default; repeatable', all(notEmpty))
     .addHelpText('after', example('dlog topics alter orders --partitions 6 --set retention.ms=1d'));
 
 export function addTopicCommands(dlog: Parent): void {
@@ -49,7 +52,7 @@ export function addTopicCommands(dlog: Parent): void {
     .command('topics')
     .summary('list, create, change or delete topics')
     .description(
-      'Lists the topics with their offsets, added up over their partitions. The first one is used by records that name no topic.',
+      'Lists the topics with their offsets, summed over their partitions. The first topic is the default topic, which receives records that are sent without a topic name.',
     )
     .helpCommand(false)
     .addHelpText('after', example('dlog topics'));
@@ -66,7 +69,9 @@ export function addTopicCommands(dlog: Parent): void {
     topics
       .command('describe')
       .summary('show the partitions and settings of a topic')
-      .description('Shows the settings that a topic was given, and the offsets of each partition.')
+      .description(
+        'Shows the settings that are explicitly set on a topic, and the offsets of each partition.',
+      )
       .argument('<name>', 'the topic', topic)
       .addHelpText('after', example('dlog topics describe orders')),
     { act: describeTopic, roles: ['read'] },
@@ -74,9 +79,9 @@ export function addTopicCommands(dlog: Parent): void {
   runs(
     topics
       .command('usage')
-      .summary('show who writes how much, and how far back each topic reaches')
+      .summary('show the size, write rate and oldest record of each topic')
       .description(
-        'Lists the topics, the largest first: their size on the volume, their records a second in the last minute, and the age of their oldest record.',
+        'Lists the topics, largest first, with their size on the volume, their records per second over the last minute, and the age of their oldest record.',
       )
       .addHelpText('after', example('dlog topics usage')),
     { act: showUsage, roles: ['read'] },

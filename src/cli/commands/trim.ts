@@ -15,14 +15,10 @@ const trimCommand = (topics: Parent) =>
     .command('trim')
     .summary('delete the oldest records of a topic')
     .description(
-      'Deletes the records of one partition below an offset. They cannot be read again. On a terminal, dlog asks first.',
+      'Deletes all records below an offset in one partition. The records cannot be read again. On a terminal, dlog asks for confirmation.',
     )
     .argument('<name>', 'the topic', topic)
-    .requiredOption(
-      '--below <offset>',
-      'the first offset that stays',
-      wholeNumber(0, Number.MAX_SAFE_INTEGER),
-    )
+    .requiredOption('--below <offset>', 'the first offset to keep', wholeNumber(0, Number.MAX_SAFE_INTEGER))
     .option('--partition <n>', 'the partition (default: 0)', wholeNumber(0, 999_999))
     .addOption(yesOption())
     .addHelpText('after', example('dlog topics trim orders --below 1000'));

@@ -18,14 +18,17 @@ export type PlaceOf = (example: SearchPattern['example']) => string;
 
 const troubleCommand = (dlog: Parent) =>
   withMatchOptions(dlog.command('trouble'))
-    .summary('list the workloads that are broken, and why')
+    .summary('list failing workloads and their causes')
     .description(
-      'Lists each workload that crashes, cannot start, answers with 5xx, floods errors or has fallen silent, the worst first and with its cause. --since (default: 1h) only decides what counts as new, and which trouble is still listed after it has ended. A query may only select workloads. Uses --kube unless a URL names the loggers; without a kubeconfig, the logger on this machine.',
+      'Lists each workload that crashes, cannot start, responds with 5xx, logs a burst of errors or has stopped logging, together with the cause. The most severe problems come first. --since (default: 1h) determines only which problems count as new, and how long a resolved problem stays in the list. A query can only select workloads. Connects with --kube unless you give a URL. Without a kubeconfig, connects to the logger on this machine.',
     )
     // dlog itself parses these two.
-    .option('-n, --namespace <name>', "namespace of the pods; repeatable (default: the context's)")
-    .option('-l, --selector <labels>', 'labels of the pods, as for dlog logs')
-    .option('-A, --all-namespaces', 'all namespaces that you may read')
+    .option(
+      '-n, --namespace <name>',
+      'namespace of the pods; repeatable (default: the namespace of the context)',
+    )
+    .option('-l, --selector <labels>', 'label selector for pods, as in dlog logs')
+    .option('-A, --all-namespaces', 'include all namespaces that you can read')
     .option(
       '--limit <n>',
       `print this many workloads (default: ${TROUBLE_PARAMETERS.limit.default})`,

@@ -24,7 +24,7 @@ const loadCommand = (dlog: Parent) =>
     .command('load')
     .summary('test a cluster: write, read, and record every call for verify')
     .description(
-      'Appends and reads while you stop, disconnect or upgrade loggers, and records every call as a line of JSON. From this history, dlog verify finds lost, repeated and changed records. Ends after --seconds or on Ctrl-C, and then reads the whole recorded part of the log from each --read-url, or from the leader. The records stay in the log.',
+      'Appends and reads records while you stop, disconnect or upgrade loggers, and saves every call as a line of JSON. dlog verify uses this history to find lost, duplicated and changed records. Stops after --seconds or on Ctrl-C, and then reads everything that it wrote from each --read-url, or from the leader. The records stay in the log.',
     )
     .option('--history <file>', 'file for the recorded calls (default: stdout)')
     .addOption(topicOption())
@@ -34,21 +34,21 @@ const loadCommand = (dlog: Parent) =>
     .option('--producers <n>', 'number of exactly-once producers', wholeNumber(0, 100), 2)
     .option(
       '--appenders <n>',
-      'number of writers that are not exactly-once and never repeat a call',
+      'number of writers that do not use exactly-once appends and never retry',
       wholeNumber(0, 100),
       0,
     )
     .option('--groups <n>', 'number of consumer groups that read and commit', wholeNumber(0, 100))
     .option('--rate <n>', 'calls per second of each producer and appender', wholeNumber(1, 10_000), 50)
-    .option('--call-timeout-ms <n>', 'time limit of a call', wholeNumber(10, 600_000), 10_000)
+    .option('--call-timeout-ms <n>', 'timeout for each call', wholeNumber(10, 600_000), 10_000)
     .option(
       '--name <name>',
-      'prefix of process names and values, unique within a log (default: a random one)',
+      'prefix for process names and record values; it must be unique within a log (default: random)',
       name,
     )
     .option(
       '--base <offset>',
-      'first offset to read, to continue after a recording that was killed (default: the end of the log)',
+      'first offset to read; use it to continue after a run that was killed (default: the end of the log)',
       wholeNumber(0, 999_999_999),
     )
     .option('--no-final', 'skip the final read, which must otherwise finish within --timeout')
@@ -63,17 +63,17 @@ const loadCommand = (dlog: Parent) =>
 const verifyCommand = (dlog: Parent) =>
   dlog
     .command('verify')
-    .summary('check recorded calls, or that the loggers agree')
+    .summary('check a recorded history, or check that all loggers have the same records')
     .description(
-      'With files, checks the calls that dlog load recorded: every acknowledged record must be in the log once, unchanged, at its offset. Without files, checks that all loggers have the same records: those that --url names, or all members if there is only one --url. Exits with 0 if the log is valid, and with 1 if it is not or if that cannot be determined.',
+      'With files, checks the calls that dlog load recorded: every acknowledged record must be in the log exactly once, unchanged, at its offset. Without files, checks that the loggers have the same records. It compares the loggers given by --url, or all members if you give only one --url. Exits with 0 if the log is valid, and with 1 if it is invalid or cannot be checked.',
     )
-    .argument('[file...]', 'histories, or - for stdin')
+    .argument('[file...]', 'history files from dlog load, or - for stdin')
     .option(
       '--clock-skew-ms <n>',
       'maximum difference between the clocks of the machines that recorded the files (default: 10)',
       wholeNumber(0, 24 * 3600 * 1000),
     )
-    .option('--others', 'accept records of other writers, such as the producer of npm start')
+    .option('--others', 'allow records from other writers, such as the producer of npm start')
     .addOption(topicOption())
     .addOption(partitionOption('all'))
     .addHelpText(
