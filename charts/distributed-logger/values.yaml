@@ -295,15 +295,15 @@ collector:
   topicPerNamespace: false
   # Map from namespaces to the topics for their logs, such as {kube-system: system}. Use it for namespaces that need a different topic.
   namespaceTopics: {}
-  # Collect only these namespaces, plus those in namespaceTopics. * matches any characters. Empty: all namespaces.
+  # Collect only these namespaces, plus those in namespaceTopics. An asterisk matches any characters. Empty: all namespaces.
   includeNamespaces: []
-  # Namespaces to exclude from collection. * matches any characters.
+  # Namespaces to exclude from collection. An asterisk matches any characters.
   excludeNamespaces: []
   # Name of this Kubernetes cluster, which is added to each log line as the label cluster. Empty: no cluster label.
   clusterName: ""
   # Join a stack trace from Java, Python, Go, Node.js or .NET with the preceding log line. The collector then holds the newest line of each pod in memory for a second, unless the line is JSON.
   multiline: false
-  # Pods whose lines are never joined, as NAMESPACE/POD. * matches any characters, as in shop/web-*.
+  # Pods whose lines are never joined, as NAMESPACE/POD. An asterisk matches any characters, as in shop/web-*.
   multilineExcludePods: []
   # Store Kubernetes Events and container failures together with the logs of their namespace and pod. This runs one additional pod, to which extraConfig does not apply.
   events: false
