@@ -113,7 +113,7 @@ logger:
     ipFamilyPolicy: ""
 
 secrets:
-  # Run a Job that generates the Secrets for api.tokens, peers.tls, consul and the collector, unless you specify your own. Other pods then cannot use any port without credentials. This does not enable api.tls. Before you enable it for a running release, read docs/how-to/secure.md.
+  # Run a Job that generates the Secrets for api.tokens, peers.tls, consul and the collector, unless you specify your own. The API, replication and the bundled Consul then require credentials. This does not enable api.tls. Before you enable it for a running release, read docs/how-to/secure.md.
   generate: false
 
 api:
