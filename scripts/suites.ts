@@ -107,7 +107,8 @@ export const SUITES: Readonly<Record<string, Suite>> = {
   },
   rest: {
     whole: {
-      about: 'the chart, compatibility with all releases and their data, damaged input, and the slow unit tests',
+      about:
+        'the chart, compatibility with all releases and their data, damaged input, and the slow unit tests',
       tier: 'landing',
       lane: 'first',
       flags: ['--without=simulation', '--without=integration'],
@@ -155,8 +156,7 @@ export const SUITES: Readonly<Record<string, Suite>> = {
     setup: 'test/support/prepare.ts',
     nodeOptions: ROOMY_HEAP,
     short: {
-      about:
-        "mixed-version clusters, the reference pages against a running logger, and full volumes",
+      about: 'mixed-version clusters, the reference pages against a running logger, and full volumes',
       minutes: 2,
       tools: ['kcat', 'pip'],
       files: 'test/integration/{upgrade/*,logger/references,logger/full-volume}.test.ts',
@@ -175,7 +175,7 @@ export const SUITES: Readonly<Record<string, Suite>> = {
     concurrency: 1,
     bundled: true,
     short: {
-      about: "the Java client, librdkafka and Kafka Streams",
+      about: 'the Java client, librdkafka and Kafka Streams',
       minutes: 2,
       tools: ['JDK', 'Maven', 'pip'],
       files: 'test/kafka/{clients,definitions,streams}.test.ts',
@@ -197,7 +197,7 @@ export const SUITES: Readonly<Record<string, Suite>> = {
     timeoutMs: 5 * MINUTE_MS,
     bundled: true,
     short: {
-      about: "the cluster status, the trouble list and pod logs in the web UI",
+      about: 'the cluster status, the trouble list and pod logs in the web UI',
       minutes: 2,
       tools: ['Chromium'],
       files: 'test/browser/{status-page,changes,pods}.test.ts',
@@ -309,7 +309,7 @@ export const SUITES: Readonly<Record<string, Suite>> = {
     timeoutMs: 20 * MINUTE_MS,
     bundled: true,
     short: {
-      about: "the README install, a failover, access, and the upgrade from the last release",
+      about: 'the README install, a failover, access, and the upgrade from the last release',
       minutes: 5,
       tools: ['Kubernetes', 'Go'],
       files: 'test/e2e/readme.test.ts',
@@ -317,7 +317,8 @@ export const SUITES: Readonly<Record<string, Suite>> = {
   },
   skaffold: {
     whole: {
-      about: "the Kubernetes tutorial, and `skaffold dev` through edits, a syntax error and deleted pods. It uses port 8080",
+      about:
+        'the Kubernetes tutorial, and `skaffold dev` through edits, a syntax error and deleted pods. It uses port 8080',
       tier: 'release',
       lane: 'cluster',
       minutes: 12,
