@@ -6,6 +6,7 @@ const BY_TIME = 'src/search/scan/by-time.ts';
 const STATES = 'src/search/scan/pod-states.ts';
 
 const states = unit('search/pod-states');
+const endings = unit('api/search-endings');
 const rebuild = unit('search/full-volume');
 
 export const COVERAGE_MUTANTS = mutantsOf({
@@ -21,14 +22,34 @@ export const COVERAGE_MUTANTS = mutantsOf({
     'false',
     unit('cli/commands/counting'),
   ],
-  'an answer with unread records is complete': [COVERAGE, 'run.isComplete && ', '', rebuild],
+  'an answer with unread records is complete': [
+    COVERAGE,
+    'progress.searched === progress.total && ',
+    '',
+    rebuild,
+  ],
   'a count that skipped records is complete': [
     'src/api/search/routes.ts',
     'complete: coverage.complete',
     'complete: scope.gap === null',
     unit('api/search-cut-short'),
   ],
-  'an answer with early rows is complete': [COVERAGE, '!lacksRecords && ', '', rebuild],
+  'an answer with early rows is complete': [COVERAGE, ' && !lacksRecords', '', rebuild],
+  'a search becomes exact again after an early page': [
+    COVERAGE,
+    "'ended' : 'early'",
+    "'ended' : 'exact'",
+    endings,
+  ],
+  'a search never ends after an early page': [COVERAGE, 'endsAgain || ', '', endings],
+  'the first page without a topic is complete': [COVERAGE, " && gap !== 'first'", '', endings],
+  'a search without a topic never ends': [COVERAGE, "gap !== 'first'", "gap === 'none'", endings],
+  "Loki's lines wait for the index until their timeout": [
+    'src/api/search/run.ts',
+    'indexWaitMs - elapsedMs',
+    'timeoutMs - elapsedMs',
+    endings,
+  ],
   'a cursor passes a gap that only its likely bound rules out': [
     BY_TIME,
     ' && next.boundMs === sureMs',

@@ -9,7 +9,6 @@ import fc from 'fast-check';
 import { BOUNDS } from '../../src/api/bounds.ts';
 import { Parameters } from '../../src/api/loki/parameters.ts';
 import { LokiQueries } from '../../src/api/loki/queries.ts';
-import { coverageOf } from '../../src/api/search/coverage.ts';
 import { SearchRun } from '../../src/api/search/run.ts';
 import { LoggerError } from '../../src/errors.ts';
 import { WorkQueue } from '../../src/lib/turns.ts';
@@ -163,7 +162,7 @@ export function loggerOf(given, options = {}) {
       const hits = [];
       while (!run.isDone) for await (const hit of run.slice(NEVER)) hits.push(hit);
       const { progress, cursor, follow, isComplete } = run;
-      const coverage = coverageOf(run, { lacksTopics: false, hasTimedOut: false });
+      const coverage = run.coverage({ gap: 'none', hasTimedOut: false });
       return { hits, ...progress, cursor, follow, isComplete, coverage, ...(await run.aggregation()) };
     },
     [Symbol.dispose]: () => rmSync(directory, { recursive: true }),

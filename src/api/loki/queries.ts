@@ -4,6 +4,7 @@ import type { Answers, Hit, LogqlRequest, Period, Positions } from '../../search
 import type { ApiContext } from '../context.ts';
 import { throwIfRevoked } from '../reading/readers.ts';
 import { INDEX_BEHIND, reachOf } from '../search/coverage.ts';
+import { DEADLINES } from '../search/deadlines.ts';
 import { SearchRun } from '../search/run.ts';
 import type { Scope } from '../search/scope.ts';
 import { withSharedLines } from '../search/shared-lines.ts';
@@ -13,8 +14,6 @@ export type Entries = Extract<LogqlRequest, { kind: 'entries' }>;
 
 /** The entries of an answer are held until it is whole, because its status comes first. */
 const ENTRIES_CHARS_MAX = 4 * 1024 * 1024;
-/** Grafana shows nothing before the whole answer. So while the index is behind, recent lines and lists wait only this long for older records. */
-const PATIENCE_MS = 2000;
 const LONG_LIMIT = 'limit on long searches';
 
 export const periodOf = ({ startNs, endNs }: Pick<Entries, 'startNs' | 'endNs'> | Span): Period => ({
@@ -37,11 +36,10 @@ export class LokiQueries {
   #scope: Scope;
   #needsAllTopics = false;
   readonly #left: AbortSignal;
-  /** When a part of an answer is sent, and when a query without one fails. */
+  /** By `performance.now()`: see `DEADLINES.loki`. */
   readonly #endMs: number;
   readonly #failAtMs: number;
   readonly #hurryAtMs: number;
-  /** The end of the patience of a query without a line: well before the 30 s after which Grafana gives up by default. */
   readonly #emptyAtMs: number;
   /** Why the answer is not whole. Grafana shows them. */
   readonly warnings: string[] = [];
@@ -51,10 +49,11 @@ export class LokiQueries {
     this.#scope = scope;
     this.#left = left;
     if (scope.gap !== null) this.warnings.push(scope.gap.message);
-    this.#hurryAtMs = startMs + PATIENCE_MS;
-    this.#emptyAtMs = startMs + context.bounds.searchMs / 2;
-    this.#endMs = startMs + context.bounds.searchMs;
-    this.#failAtMs = startMs + context.bounds.lokiQueryMs;
+    const { indexWaitMs, emptyIndexWaitMs, stopMs, failMs } = DEADLINES.loki(context.bounds);
+    this.#hurryAtMs = startMs + indexWaitMs;
+    this.#emptyAtMs = startMs + emptyIndexWaitMs;
+    this.#endMs = startMs + stopMs;
+    this.#failAtMs = startMs + failMs;
   }
 
   async begin(
@@ -74,8 +73,9 @@ export class LokiQueries {
       ...period,
       isBackward,
       positions,
+      timeoutMs: this.#endMs - performance.now(),
       // Only a tail has positions. Its handshake must not wait for older records.
-      timeoutMs: positions === null ? this.#hurryAtMs - performance.now() : 0,
+      indexWaitMs: positions === null ? this.#hurryAtMs - performance.now() : 0,
       overtimeAtMs: this.#endMs,
     } as const;
     return await SearchRun.begin(this.#context.searches, this.#scope, request);

@@ -1,7 +1,7 @@
-// Decides whether an answer is complete, from what its search has read. If not, hints say what is missing and what the user can do.
-import type { SearchHint } from '../../contract/search.ts';
+// Decides how a page of a search ends: whether it is complete or partial, and the stage of its cursor. Hints say what is missing and what
+// the user can do. The scenarios in test/fixtures/endings show each case.
+import type { SearchHint, SearchProgress } from '../../contract/search.ts';
 import { grouped } from '../../lib/text.ts';
-import type { SearchRun } from './run.ts';
 
 export const INDEX_BEHIND =
   "This logger's index lacks many older records, so lines that state a time more than a minute after they were stored may be missing.";
@@ -9,19 +9,32 @@ export const INDEX_BEHIND =
 const ADVICE =
   'Choose a shorter period, a namespace or a workload, or add a whole word, which the index finds without reading lines.';
 
-/** The end of a sentence, for a search of the newest records first. Empty if that time is not known. */
-export function reachOf({ reachedLogMs }: Pick<SearchRun, 'reachedLogMs'>): string {
-  const time = new Date(reachedLogMs ?? Number.NaN);
-  return Number.isNaN(time.getTime()) ? '' : `, back to those stored at ${time.toISOString()}`;
+/**
+ * The state that a cursor carries from page to page. Only a search by time leaves `exact`, and it never returns there.
+ *
+ *   exact   The search waits for all records that could precede a row, unless its time runs out.
+ *   early   The index was behind, and a page sent rows before the older records were read. The cursor may have skipped matches, so later
+ *           pages do not wait for those records either.
+ *   ended   As `early`, and the last page found that no row is left.
+ */
+export type Stage = 'exact' | 'early' | 'ended';
+
+/** What the search has read for this page. */
+export interface PageFacts {
+  readonly rows: 'some' | 'none-yet' | 'none-left';
+  /** See `Slice` for these three. */
+  readonly mayHaveSkipped: boolean;
+  readonly isIndexBehind: boolean;
+  readonly reachedLogMs: number | undefined;
 }
 
-interface Ending {
-  /** The scope has a gap. */
-  readonly lacksTopics: boolean;
-  /** The search was stopped, and no cursor leads to the rest. */
+/** What the route knows in addition. */
+export interface RequestFacts {
+  readonly progress: Pick<SearchProgress, 'searched' | 'total'>;
+  /** Whether the scope lacks topics. The gap is `repeated` on a page of rows that continues a cursor. */
+  readonly gap: 'none' | 'first' | 'repeated';
+  /** The deadline stopped the search, and this response does not cover the records that it has left out. */
   readonly hasTimedOut: boolean;
-  /** The request had a cursor. */
-  readonly isContinued?: boolean;
 }
 
 export interface Coverage {
@@ -31,22 +44,38 @@ export interface Coverage {
   readonly hints: readonly SearchHint[];
 }
 
-export function coverageOf(
-  run: SearchRun,
-  { lacksTopics, hasTimedOut, isContinued = false }: Ending,
-): Coverage {
-  // Not an empty page on the way, at which clients would stop.
-  const staysPartial = run.followsEarlyPage && (run.hasHits || run.hasEndedEarly);
-  const lacksRecords = run.mayHaveSkipped || hasTimedOut || staysPartial;
+/** The stage of the next cursor. `before` is that of the request's cursor. */
+export function stageAfter(before: Stage, { rows, mayHaveSkipped, isIndexBehind }: PageFacts): Stage {
+  if (before === 'exact') return mayHaveSkipped && isIndexBehind ? 'early' : 'exact';
+  return rows === 'none-left' ? 'ended' : 'early';
+}
+
+/** The end of a sentence, for a search of the newest records first. Empty if that time is not known. */
+export function reachOf({ reachedLogMs }: Pick<PageFacts, 'reachedLogMs'>): string {
+  const time = new Date(reachedLogMs ?? Number.NaN);
+  return Number.isNaN(time.getTime()) ? '' : `, back to those stored at ${time.toISOString()}`;
+}
+
+function timeLimitHint(facts: PageFacts & RequestFacts): SearchHint {
+  const { searched, total } = facts.progress;
+  const detail = `Time ran out after ${grouped(searched)} of ${grouped(total)} records${reachOf(facts)}. ${ADVICE}`;
+  return { code: 'time-limit', detail };
+}
+
+/** `before` is the stage of the request's cursor. */
+export function coverageOf(before: Stage, facts: PageFacts & RequestFacts): Coverage {
+  const { rows, progress, gap, hasTimedOut } = facts;
+  // An empty page on the way is not partial, because clients would stop there.
+  const staysPartial = before !== 'exact' && rows !== 'none-yet';
+  const lacksRecords = facts.mayHaveSkipped || hasTimedOut || staysPartial;
   const hints: SearchHint[] = [];
-  if (staysPartial || (lacksRecords && run.isIndexBehind))
+  if (staysPartial || (lacksRecords && facts.isIndexBehind))
     hints.push({ code: 'index-behind', detail: INDEX_BEHIND });
-  if (hasTimedOut) {
-    const { searched, total } = run.progress;
-    const detail = `Time ran out after ${grouped(searched)} of ${grouped(total)} records${reachOf(run)}. ${ADVICE}`;
-    hints.push({ code: 'time-limit', detail });
-  }
-  // Clients follow cursors until an answer is complete, so a gap that lasts must let the next answer end.
-  const complete = run.hasEndedAgain || (run.isComplete && !lacksRecords && (!lacksTopics || isContinued));
-  return { complete, partial: lacksRecords || lacksTopics, hints };
+  if (hasTimedOut) hints.push(timeLimitHint(facts));
+  const hasReadAll = progress.searched === progress.total && !lacksRecords;
+  // Clients follow cursors until a page is complete. So a lasting gap or skip is first reported as incomplete, and then ends the search
+  // with a page that is both complete and partial.
+  const endsAgain = before === 'ended' && rows === 'none-left';
+  const complete = endsAgain || (hasReadAll && gap !== 'first');
+  return { complete, partial: lacksRecords || gap !== 'none', hints };
 }

@@ -36,6 +36,8 @@ export interface ParsedSearch extends Period {
   /** The only partition to search. */
   readonly partition?: number;
   readonly timeoutMs: number;
+  /** See deadlines.ts. */
+  readonly indexWaitMs?: number;
   /** The request has a cursor. */
   readonly isContinued?: boolean;
   /** By `performance.now()`: see `SearchRequest.overtimeMs`. */

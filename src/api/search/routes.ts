@@ -12,11 +12,13 @@ import { loggerErrorOf, problemAnswer } from '../problems.ts';
 import { throwIfRevoked, within, writeAndDrain } from '../reading/readers.ts';
 import { chunkOf, type Position } from '../reading/rows.ts';
 import { partitionIn, withTopics } from '../request/topics.ts';
-import { type Coverage, coverageOf } from './coverage.ts';
+import type { Coverage } from './coverage.ts';
+import { DEADLINES } from './deadlines.ts';
 import { committedIn } from './extents.ts';
 import { CHANGES, CONTEXT, COUNTS, FIELDS, PATTERNS, SEARCH, STATS, TROUBLE, VALUES } from './operations.ts';
 import { type Begun, claimOf, cursorFor, PausedSearches } from './paused.ts';
 import { mustAwaitReviews, nowOf } from './positions.ts';
+import { hintsOf } from './query-hints.ts';
 import {
   changesRequestOf,
   contextRequestOf,
@@ -29,14 +31,11 @@ import {
   statsRequestOf,
   valuesRequestOf,
 } from './request.ts';
-import { hintsOf, SearchRun } from './run.ts';
+import { SearchRun } from './run.ts';
 import { pauseFor, type Scope, scopeAt, scopeNow, scopeOf, stateOf } from './scope.ts';
 import { GapNotices, withScopeHints } from './scope-hints.ts';
 import { withSharedLines } from './shared-lines.ts';
 import { troubleHandlerOf } from './trouble.ts';
-
-/** The work for hints is bounded. This limits the wait for them on a busy logger. */
-const HINTS_MS = 8000;
 
 export function searchRoutes(app: FastifyInstance, context: ApiContext): void {
   const { service, bounds } = context;
@@ -86,24 +85,25 @@ async function aggregation(
   paused: PausedSearches,
 ): Promise<object> {
   const left = await context.searchReaders.enter(reply.raw);
-  const inTime = within(context.bounds.searchMs, left);
+  const { stopMs, abortMs } = DEADLINES.aggregation(wanted.timeoutMs, context.bounds);
+  const inTime = within(abortMs, left);
   const claim = await claimOf(reply.request, selected);
   const { run, scope } = (claim && paused.resume(claim)) ?? (await begunIn(selected, wanted, context));
   using held = new DisposableStack();
   held.use(run);
-  // A slice that is under way is waited for, so that the numbers belong to the progress.
-  const endMs = performance.now() + wanted.timeoutMs;
-  do await run.slice(inTime).next();
-  while (!run.isDone && !inTime.aborted && performance.now() < endMs);
+  const stopAtMs = performance.now() + stopMs;
+  // Each request advances, however short its timeout is.
+  await run.slice(inTime).next();
+  await run.advance(inTime, { stopAtMs });
   throwIfRevoked(inTime);
-  const coverage = coverageOf(run, { lacksTopics: scope.gap !== null, hasTimedOut: !run.isDone });
+  const coverage = run.coverage({ gap: scope.gap === null ? 'none' : 'first', hasTimedOut: !run.isDone });
   reply.header('cache-control', 'no-store');
   const answer = await run.aggregation();
   const isEmpty = 'matches' in answer && answer.matches === 0;
   const goesOn = claim !== null && !run.isDone && !left.aborted;
   const found = goesOn
     ? {}
-    : await hintsOf(context.searches, scope, wanted, isEmpty, within(HINTS_MS, inTime));
+    : await hintsOf(context.searches, scope, wanted, isEmpty, within(DEADLINES.hints.abortMs, inTime));
   throwIfRevoked(inTime);
   const hints = withScopeHints(allHints(coverage, found), scope, wanted.query, context.service);
   if (goesOn) {
@@ -174,8 +174,9 @@ async function sendRows(
   const scope =
     wanted.positions === null ? await withSharedLines(selected, wanted, context.searches) : selected;
   using run = await SearchRun.begin(context.searches, scope, wanted);
-  const inTime = within(wanted.timeoutMs, left);
-  const lateMs = performance.now() + bounds.searchMs;
+  const { abortMs, lateMs } = DEADLINES.rows(wanted.timeoutMs, bounds);
+  const inTime = within(abortMs, left);
+  const lateAtMs = performance.now() + lateMs;
   const response = begin(reply, NDJSON);
   if (reply.request.method === 'HEAD') return void response.end();
   response.flushHeaders();
@@ -190,7 +191,7 @@ async function sendRows(
       signal = run.hasMoved ? inTime : left
     ) {
       // Without an index, a search by time may have to read everything before it is sure of a row.
-      isLate = wanted.output.kind === 'rows-by-time' && !run.hasMoved && performance.now() >= lateMs;
+      isLate = wanted.output.kind === 'rows-by-time' && !run.hasMoved && performance.now() >= lateAtMs;
       if (!(await sendHits(run.slice(signal, isLate), AS_LINES, response, left, context)))
         return void response.destroy();
       if (!wanted.withProgress || performance.now() < reportMs) continue;
@@ -200,13 +201,10 @@ async function sendRows(
   } catch (error) {
     failure = failureOf(error, context);
   }
-  const inHintsTime = within(HINTS_MS, left);
+  const inHintsTime = within(DEADLINES.hints.abortMs, left);
   const found = failure ? {} : await hintsOf(context.searches, scope, wanted, !run.hasHits, inHintsTime);
-  const coverage = coverageOf(run, {
-    lacksTopics: scope.gap !== null,
-    hasTimedOut: isLate,
-    isContinued: wanted.positions !== null,
-  });
+  const gap = wanted.positions === null ? 'first' : 'repeated';
+  const coverage = run.coverage({ gap: scope.gap === null ? 'none' : gap, hasTimedOut: isLate });
   const hints = withScopeHints(allHints(coverage, found), scope, wanted.query, context.service);
   const end = endOf(run, coverage, isLate, failure);
   response.end(jsonOf({ end: { ...end, ...(coverage.partial && { partial: true }), ...hints } }));
@@ -246,14 +244,13 @@ async function sendContext(request: FastifyRequest, reply: FastifyReply, context
   );
   const left = await context.searchReaders.enter(reply.raw);
   using run = await SearchRun.begin(context.searches, scope, wanted);
-  const lateMs = performance.now() + wanted.timeoutMs;
+  const lateAtMs = performance.now() + DEADLINES.context(wanted.timeoutMs).lateMs;
   const response = begin(reply, NDJSON);
   if (request.method === 'HEAD') return void response.end();
   let end: ContextEnd = { source: [], complete: false };
   try {
-    while (!run.isDone && !left.aborted)
-      if (!(await sendHits(run.slice(left, performance.now() >= lateMs), AS_LINES, response, left, context)))
-        return void response.destroy();
+    for (const hits of run.slices(left, { lateAtMs }))
+      if (!(await sendHits(hits, AS_LINES, response, left, context))) return void response.destroy();
     if (run.isDone) end = (await run.aggregation()) as ContextEnd;
   } catch (error) {
     end = { ...end, ...errorOf(failureOf(error, context)) };

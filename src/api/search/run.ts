@@ -1,11 +1,10 @@
 // One search over the offsets that are committed when it begins: asks the thread for slices, and knows how far it has got.
 
-import type { SearchHint, SearchProgress } from '../../contract/search.ts';
+import type { SearchProgress } from '../../contract/search.ts';
 import { mapInTurns } from '../../lib/turns.ts';
 import {
   encodeCursor,
   type Hit,
-  namesException,
   type OpenSearch,
   type Positions,
   type Range,
@@ -13,7 +12,15 @@ import {
   type Slice,
   stateOf,
 } from '../../search/index.ts';
-import { type Extents, extentsOf, LISTED_MAX, mayVanish } from './extents.ts';
+import {
+  type Coverage,
+  coverageOf,
+  type PageFacts,
+  type RequestFacts,
+  type Stage,
+  stageAfter,
+} from './coverage.ts';
+import { type Extents, extentsOf, mayVanish } from './extents.ts';
 import type { ParsedSearch } from './request.ts';
 import { type Candidate, isOrderedByTime, Rounds } from './rounds.ts';
 import { type Scope, tagOf } from './scope.ts';
@@ -21,11 +28,19 @@ import { type PositionTracker, trackerOf } from './trackers.ts';
 
 export type Searcher = Pick<Searches, 'open' | 'times'>;
 
+/** By `performance.now()`. */
+interface SliceTimes {
+  readonly stopAtMs?: number;
+  readonly lateAtMs?: number;
+}
+
 export class SearchRun implements Disposable {
   readonly #searches: Searcher;
   readonly #scope: Scope;
   readonly #parsed: ParsedSearch;
   readonly #extents: Extents;
+  /** The stage of the request's cursor. */
+  readonly #stageBefore: Stage;
   #open: OpenSearch | null = null;
   readonly #rounds: Rounds;
   /** For each range that the thread has, the index of its extent. */
@@ -67,6 +82,7 @@ export class SearchRun implements Disposable {
     this.#scope = scope;
     this.#parsed = parsed;
     this.#extents = extents;
+    this.#stageBefore = parsed.byTime?.stage ?? 'exact';
     this.#tracker = trackerOf(scope, parsed, extents);
     this.#rounds = rounds;
     if (output.kind === 'rows-by-time')
@@ -81,7 +97,7 @@ export class SearchRun implements Disposable {
   }
 
   async #openRound(): Promise<void> {
-    const { query, isBackward, output, overtimeAtMs } = this.#parsed;
+    const { query, isBackward, output, timeoutMs, indexWaitMs = timeoutMs, overtimeAtMs } = this.#parsed;
     const { candidates, ...limits } = this.#rounds.next(
       ({ at, extent }) => this.#tracker.offsetOf(at) !== (isBackward ? extent.low : extent.high),
     );
@@ -90,6 +106,7 @@ export class SearchRun implements Disposable {
     opened.sort((one, other) => one.range.topicTag - other.range.topicTag || one.at - other.at);
     this.#sent = opened.map(({ at }) => at);
     this.#formerReadBytes = this.#readBytes;
+    const elapsedMs = performance.now() - this.#startMs;
     this.#open = await this.#searches.open({
       caller: this.#scope.caller,
       isContinued: this.#parsed.isContinued,
@@ -104,7 +121,8 @@ export class SearchRun implements Disposable {
             }
           : output,
       ...limits,
-      patienceMs: this.followsEarlyPage ? 0 : this.#startMs + this.#parsed.timeoutMs - performance.now(),
+      timeoutMs: timeoutMs - elapsedMs,
+      indexWaitMs: this.#stageBefore === 'exact' ? indexWaitMs - elapsedMs : 0,
       overtimeMs: overtimeAtMs && overtimeAtMs - performance.now(),
       ranges: opened.map(({ range }) => range),
     });
@@ -137,19 +155,20 @@ export class SearchRun implements Disposable {
     return 'limit' in output && this.#hits >= output.limit;
   }
 
-  /** Such a search cannot become exact again, so it waits for no records from before its period. */
-  get followsEarlyPage(): boolean {
-    return this.#parsed.byTime?.stage !== undefined;
+  get #facts(): PageFacts {
+    const { mayHaveSkipped, isIndexBehind, reachedLogMs } = this;
+    const isExhausted = this.#isDone && this.#rounds.waitingOffsets === 0;
+    const rows = this.hasHits ? 'some' : isExhausted ? 'none-left' : 'none-yet';
+    return { rows, mayHaveSkipped, isIndexBehind, reachedLogMs };
   }
 
-  /** True if no row is left after an early page. */
-  get hasEndedEarly(): boolean {
-    return this.followsEarlyPage && this.#isDone && !this.hasHits && this.#rounds.waitingOffsets === 0;
+  /** The stage of `cursor`. */
+  get #stage(): Stage {
+    return stageAfter(this.#stageBefore, this.#facts);
   }
 
-  /** True if the page before has said so too. */
-  get hasEndedAgain(): boolean {
-    return this.hasEndedEarly && this.#parsed.byTime?.stage === 'ended';
+  coverage(request: Omit<RequestFacts, 'progress'>): Coverage {
+    return coverageOf(this.#stageBefore, { ...this.#facts, progress: this.progress, ...request });
   }
 
   /** True if nothing is left, or the limit is reached. */
@@ -157,7 +176,7 @@ export class SearchRun implements Disposable {
     return this.#isDone;
   }
 
-  /** True if nothing is left after the cursor. `coverageOf` decides whether an answer is complete. */
+  /** True if nothing is left after the cursor. `coverage` decides whether an answer is complete. */
   get isComplete(): boolean {
     const { searched, total } = this.progress;
     return searched === total;
@@ -183,7 +202,7 @@ export class SearchRun implements Disposable {
     }
     if (this.#byTime) left = this.#byTime.left + this.#rounds.waitingOffsets;
     // What an early page has skipped stays unsearched. Clients stop at an empty partial page only if something does.
-    if (this.hasEndedEarly) left = Math.max(1, left);
+    if (this.#stage === 'ended') left = Math.max(1, left);
     return { searched: Math.max(0, total - left), total, readBytes: this.#readBytes, ...this.#reach };
   }
 
@@ -197,12 +216,11 @@ export class SearchRun implements Disposable {
 
   /** After the last hit that was taken; in a search by time, after the last slice. */
   get cursor(): string {
-    const isEarly = this.followsEarlyPage || (this.mayHaveSkipped && this.isIndexBehind);
-    const stage = this.hasEndedEarly ? 'ended' : isEarly ? 'early' : undefined;
+    const stage = this.#stage;
     return encodeCursor(this.#scope, {
       ...this.#parsed,
       positions: this.positions,
-      byTime: this.#byTime && { ...this.#byTime, stage },
+      byTime: this.#byTime && { ...this.#byTime, stage: stage === 'exact' ? undefined : stage },
     });
   }
 
@@ -246,52 +264,25 @@ export class SearchRun implements Disposable {
     // The recent records of the waiting partitions come before the old ones of this round.
     if (hasNextRound && this.hasReadRecent) this.#rounds.abandon();
     if (hasNextRound && (slice.isDone || this.hasReadRecent)) await this.#openRound();
-    else this.#isDone = slice.isDone || (this.followsEarlyPage && this.hasReadRecent);
+    else this.#isDone = slice.isDone || (this.#stageBefore !== 'exact' && this.hasReadRecent);
+  }
+
+  /** The slices until the search is done or `signal` aborts. Consume each before taking the next. For the times, see deadlines.ts. */
+  *slices(
+    signal: AbortSignal,
+    { stopAtMs = Number.POSITIVE_INFINITY, lateAtMs = Number.POSITIVE_INFINITY }: SliceTimes = {},
+  ): Generator<AsyncGenerator<Hit, void>, void> {
+    while (!this.#isDone && !signal.aborted && performance.now() < stopAtMs)
+      yield this.slice(signal, performance.now() >= lateAtMs);
+  }
+
+  /** Runs the slices of a search that has no rows. */
+  async advance(signal: AbortSignal, times?: SliceTimes): Promise<void> {
+    for (const slice of this.slices(signal, times)) await slice.next();
   }
 
   aggregation(): ReturnType<OpenSearch['aggregation']> {
     return (this.#open as OpenSearch).aggregation();
-  }
-}
-
-/** Hints are an aid: if `signal` aborts or their search fails, there are fewer or none. */
-export async function hintsOf(
-  searches: Searcher,
-  scope: Scope,
-  parsed: ParsedSearch,
-  isEmpty: boolean,
-  signal: AbortSignal,
-): Promise<{ readonly hints?: readonly SearchHint[] }> {
-  // Only a search for the level error or for an exception needs a hint beside its matches.
-  if (!isEmpty && !namesException(parsed.query) && !/level ?[:=] ?(?:"?error|\()/i.test(parsed.query))
-    return {};
-  // After a cursor, earlier pages may have had matches.
-  if (parsed.query === '' || parsed.positions !== null || parsed.timeoutMs === 0 || signal.aborted) return {};
-  try {
-    // Hints look at few records, but would open every topic.
-    const timed = await mapInTurns(scope.topics, (topic) => ({
-      topic,
-      lastMs: topic.partition(0).lastLogMs,
-    }));
-    timed.sort((one, other) => other.lastMs - one.lastMs);
-    const topics = timed.slice(0, LISTED_MAX).map(({ topic }) => topic);
-    using run = await SearchRun.begin(
-      searches,
-      { ...scope, topics },
-      {
-        ...parsed,
-        output: { kind: 'hints', isEmpty, sinceMs: parsed.sinceMs, untilMs: parsed.untilMs },
-        isBackward: true,
-        isContinued: false,
-        sinceMs: 0,
-        untilMs: Number.POSITIVE_INFINITY,
-      },
-    );
-    while (!run.isDone && !signal.aborted) await run.slice(signal).next();
-    const { hints } = (await run.aggregation()) as { hints: readonly SearchHint[] };
-    return hints.length === 0 ? {} : { hints };
-  } catch {
-    return {};
   }
 }
 

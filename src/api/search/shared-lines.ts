@@ -5,13 +5,13 @@ import { PODS_TOPIC } from '../../contract/rbac.ts';
 import { LoggerError } from '../../errors.ts';
 import { AHEAD_MS_MAX, type Period } from '../../search/index.ts';
 import type { ServedTopic } from '../../service/index.ts';
+import { DEADLINES } from './deadlines.ts';
 import { type Searcher, SearchRun } from './run.ts';
 import type { Scope } from './scope.ts';
 
 /** So many terms fit into a query. */
 const NAMESPACES_PER_QUERY = 50;
 const NAMESPACE_CHARS_MAX = 63;
-const LOOKUP_MS = 5000;
 const NEWEST = {
   kind: 'rows-by-time',
   limit: 1,
@@ -34,6 +34,7 @@ async function newestMsOf(
   const key = JSON.stringify([topicId, partitions.map(({ offsets }) => offsets), query, createdMs]);
   const known = newestTimes.get(key);
   if (known !== undefined) return known;
+  const { abortMs } = DEADLINES.sharedLines;
   using run = await SearchRun.begin(
     searches,
     { caller: '', topicId, topics: [topic], gap: null, sinceMsOf: () => createdMs },
@@ -44,16 +45,14 @@ async function newestMsOf(
       sinceMs: createdMs,
       untilMs: Number.POSITIVE_INFINITY,
       positions: null,
-      timeoutMs: LOOKUP_MS,
+      timeoutMs: abortMs,
     },
   );
-  const inTime = AbortSignal.timeout(LOOKUP_MS);
+  const inTime = AbortSignal.timeout(abortMs);
   let newestMs = -1;
-  while (!run.isDone) {
-    if (inTime.aborted) return Number.POSITIVE_INFINITY;
-    for await (const { members } of run.slice(inTime))
-      newestMs = (JSON.parse(`{${members}}`) as { time: number }).time;
-  }
+  for (const hits of run.slices(inTime))
+    for await (const { members } of hits) newestMs = (JSON.parse(`{${members}}`) as { time: number }).time;
+  if (!run.isDone) return Number.POSITIVE_INFINITY;
   newestTimes.set(key, newestMs);
   return newestMs;
 }

@@ -6,14 +6,14 @@ import { type SearchTrouble, TROUBLE_PARAMETERS, TROUBLE_UNKNOWN } from '../../c
 import { mapInTurns } from '../../lib/turns.ts';
 import type { ApiContext } from '../context.ts';
 import { throwIfRevoked, within } from '../reading/readers.ts';
+import { DEADLINES } from './deadlines.ts';
+import { hintsOf } from './query-hints.ts';
 import { type TroubleRequest, troubleRequestOf } from './request.ts';
-import { hintsOf, SearchRun, unlessAborted } from './run.ts';
+import { SearchRun, unlessAborted } from './run.ts';
 import { type Scope, scopeOf } from './scope.ts';
 import { withScopeHints } from './scope-hints.ts';
 import { withSharedLines } from './shared-lines.ts';
 
-/** The search ends by itself at its timeout, unless a step waits for the bucket. */
-const OVERRUN_MS = 1000;
 /** An answer with the default limit has up to 500 KB. */
 const SHARED_MAX = 16;
 
@@ -40,9 +40,9 @@ async function search(
   wanted: TroubleRequest,
   left: AbortSignal,
 ): Promise<SearchTrouble> {
-  const inTime = within(wanted.timeoutMs + OVERRUN_MS, left);
+  const inTime = within(DEADLINES.trouble(wanted.timeoutMs).abortMs, left);
   using run = await SearchRun.begin(searches, scope, wanted);
-  while (!run.isDone && !inTime.aborted) await run.slice(inTime).next();
+  await run.advance(inTime);
   const answer = { ...(await run.aggregation()), ...run.progress } as SearchTrouble;
   return { ...answer, ...(await hintsOf(searches, scope, wanted, answer.matches === 0, inTime)) };
 }

@@ -182,7 +182,9 @@ export interface SearchRequest extends Period {
   /** A search in stored order ends before this log time, at which the records of other partitions may begin. */
   readonly horizonMs?: number | undefined;
   /** While the index is behind, a search by time holds back too few rows for this long, and reads the older records. */
-  readonly patienceMs?: number;
+  readonly indexWaitMs?: number;
+  /** The time that its request has left. The scheduler does not let other searches use it up. */
+  readonly timeoutMs?: number;
   /** After this time, a query of Loki's API goes on only as a long search. */
   readonly overtimeMs?: number | undefined;
 }

@@ -28,7 +28,7 @@ export interface WalkParts extends Searched {
   readonly reader: PartitionReader;
   /** About how many records the search will need of this partition, if that is known. */
   readonly expectedRecords?: number;
-  /** Set while the index is behind: the `performance.now()` at which `SearchRequest.patienceMs` ends. */
+  /** Set while the index is behind: the `performance.now()` at which `SearchRequest.indexWaitMs` ends. */
   readonly hurryAtMs?: number;
 }
 

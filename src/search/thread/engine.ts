@@ -73,10 +73,10 @@ function isLive(output: SearchRequest['output']): boolean {
   return output.logqlRequest.kind === 'entries' && output.logqlRequest.limit === null;
 }
 
-function limitMsOf({ isContinued, output, patienceMs = 0, overtimeMs }: SearchRequest): number {
+function limitMsOf({ isContinued, output, timeoutMs = 0, overtimeMs }: SearchRequest): number {
   if (isLive(output)) return REQUEST_MS;
   if (isContinued) return output.kind === 'rows-by-time' ? REQUEST_MS : 0;
-  return Math.max(1, overtimeMs ?? patienceMs);
+  return Math.max(1, overtimeMs ?? timeoutMs);
 }
 
 export function applicantOf(request: SearchRequest): Applicant {
@@ -163,7 +163,7 @@ export class Engine implements EngineCalls {
     }
     const readers = partitions.map(({ reader }) => reader);
     const isBehind = await isIndexBehind(request, partitions, this.#unindexedRows);
-    const hurryAtMs = performance.now() + (request.patienceMs ?? Number.POSITIVE_INFINITY);
+    const hurryAtMs = performance.now() + (request.indexWaitMs ?? Number.POSITIVE_INFINITY);
     const walked = isBehind ? partitions.map((parts) => ({ ...parts, hurryAtMs })) : partitions;
     const collector = await this.#collectorOf(request, walked, () => this.#aggregationBytes(id));
     const job = this.#scheduler.open(applicantOf(request));

@@ -141,8 +141,8 @@ describe('while only the newest blocks exist', () => {
     });
 
   it('an empty page on the way from an early one lets clients go on', () => {
-    const run = { followsEarlyPage: true, hasHits: false, hasEndedEarly: false };
-    assert.equal(coverageOf(run, { lacksTopics: false, hasTimedOut: false }).partial, false);
+    const facts = { rows: 'none-yet', progress: { searched: 1, total: 2 }, gap: 'none' };
+    assert.deepEqual(coverageOf('early', facts), { complete: false, partial: false, hints: [] });
   });
 
   it("each pass of an early list of Loki's reads the whole period", async () => {
@@ -239,8 +239,8 @@ it('a count that ends early says how far back it is whole, and how to narrow it'
   });
   await run.slice(NEVER).next();
   const { matches } = await run.aggregation();
-  assert.equal(coverageOf(run, { lacksTopics: false, hasTimedOut: false }).complete, false);
-  const [{ code, detail }] = coverageOf(run, { lacksTopics: false, hasTimedOut: true }).hints;
+  assert.equal(run.coverage({ gap: 'none', hasTimedOut: false }).complete, false);
+  const [{ code, detail }] = run.coverage({ gap: 'none', hasTimedOut: true }).hints;
   const [, searched, time] =
     /after (\d+) of 3,000 records, back to those stored at (\S+)\. Choose a shorter/.exec(detail);
   assert.deepEqual([code, Number(searched)], ['time-limit', matches]);

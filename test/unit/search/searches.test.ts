@@ -163,7 +163,7 @@ it('a long search of all partitions gives way to one that has waited, and may st
   let aheadMs = 0;
   t.mock.method(performance, 'now', () => now() + aheadMs);
 
-  const limited = await searches.open({ ...counting, patienceMs: 30_000 });
+  const limited = await searches.open({ ...counting, timeoutMs: 30_000 });
   const opening = searches.open({ ...counting, overtimeMs: 0 });
   aheadMs += WIDE_SEARCHES.waitMs / 2;
   assert.equal((await limited.next()).isDone, true);

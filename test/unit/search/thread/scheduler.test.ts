@@ -7,7 +7,7 @@ import { ModelTopic } from '../../../support/search-model.ts';
 
 const REFUSED = { code: 'too-many-requests', message: /long searches/ };
 const kindOf = (output, more = {}) => {
-  const { caller: _, ...kind } = applicantOf({ query: '', output, patienceMs: 30_000, ...more });
+  const { caller: _, ...kind } = applicantOf({ query: '', output, timeoutMs: 30_000, ...more });
   return kind;
 };
 const CONTINUED = kindOf({ kind: 'counts' }, { isContinued: true });
