@@ -14,6 +14,9 @@ export const TROUBLE_PARAMETERS = {
 /** The title of an incomplete answer that has found nothing. */
 export const TROUBLE_UNKNOWN = 'Trouble is unknown';
 
+/** The title of an incomplete answer that has found trouble. `title` begins with the number of workloads. */
+export const atLeast = (title: string): string => `At least ${title}`;
+
 const time = (description: string) =>
   ({ ...INT64, description: `${description}, in milliseconds since 1970` }) as const;
 

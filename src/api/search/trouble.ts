@@ -2,7 +2,7 @@
 import { hash } from 'node:crypto';
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import { LRUCache } from 'lru-cache';
-import { type SearchTrouble, TROUBLE_PARAMETERS, TROUBLE_UNKNOWN } from '../../contract/trouble.ts';
+import { atLeast, type SearchTrouble, TROUBLE_PARAMETERS, TROUBLE_UNKNOWN } from '../../contract/trouble.ts';
 import { mapInTurns } from '../../lib/turns.ts';
 import type { ApiContext } from '../context.ts';
 import { throwIfRevoked, within } from '../reading/readers.ts';
@@ -53,6 +53,12 @@ const selectionOf = (scope: Scope): string =>
     ? ` Only the topics ${scope.patterns.join(', ')} were searched.`
     : '';
 
+/** For a search that lacks topics. The title of an incomplete search says already that there may be more. */
+function titleWithGap({ title, trouble, complete }: SearchTrouble): string {
+  if (!trouble.some(({ ended }) => ended === undefined)) return TROUBLE_UNKNOWN;
+  return complete ? atLeast(title) : title;
+}
+
 export function troubleHandlerOf(context: ApiContext) {
   const recent = new LRUCache<string, Shared>({
     max: SHARED_MAX,
@@ -92,8 +98,7 @@ export function troubleHandlerOf(context: ApiContext) {
     throwIfRevoked(left);
     reply.header('cache-control', 'no-store');
     if (scope.gap === null) return answer;
-    const title = answer.trouble.some(({ ended }) => ended === undefined) ? answer.title : TROUBLE_UNKNOWN;
     const checked = `${answer.checked} Topics are missing: ${scope.gap.message}`;
-    return { ...answer, title, checked, complete: false };
+    return { ...answer, title: titleWithGap(answer), checked, complete: false };
   };
 }

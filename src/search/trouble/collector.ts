@@ -1,6 +1,6 @@
 // The output `trouble`: one row for each workload that is broken. It counts all lines from the index, lets the rules pick suspects from
 // those counts, and reads a few lines of each suspect. Each step has a share of the time, so an answer that is cut short still has causes.
-import { TROUBLE_PARAMETERS, TROUBLE_UNKNOWN, type TroubleRow } from '../../contract/trouble.ts';
+import { atLeast, TROUBLE_PARAMETERS, TROUBLE_UNKNOWN, type TroubleRow } from '../../contract/trouble.ts';
 import { grouped } from '../../lib/text.ts';
 import type { Aggregation, Collector, OutputOf, SearchRequest, Slice } from '../protocol/types.ts';
 import type { WalkParts } from '../scan/walk.ts';
@@ -197,7 +197,8 @@ export class TroubleSearch implements Collector {
     const ended = [...this.#found.values()].filter((one) => one.ended !== undefined).length;
     const ongoing = this.#found.size - ended;
     const earlier = ended === 0 ? '' : ` now, ${grouped(ended)} earlier`;
-    if (ongoing > 0) return `${counted(ongoing, 'workload')} in trouble${earlier}`;
+    const found = `${counted(ongoing, 'workload')} in trouble${earlier}`;
+    if (ongoing > 0) return this.#isComplete ? found : atLeast(found);
     if (!this.#isComplete) return TROUBLE_UNKNOWN;
     if (this.#quietMs >= STALE_MS) return 'No recent lines to check';
     // Events have a collector of their own, so they can arrive while those of the nodes are broken.

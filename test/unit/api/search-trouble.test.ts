@@ -1,7 +1,9 @@
 // GET /search/trouble: its parameters, and when callers share an answer.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { SearchRun } from '../../../src/api/search/run.ts';
 import { Searches } from '../../../src/search/index.ts';
+import { Tokens } from '../../../src/security/index.ts';
 import { send, startApi } from '../../support/api.ts';
 import { PodStory, storyRequestOf } from '../../support/pod-story.ts';
 import { TestLogger } from '../../support/test-logger.ts';
@@ -81,4 +83,39 @@ test('callers whose topics differ in nothing but their lines share no answer', a
       [team],
     );
   }
+});
+
+test('the title of a list that lacks topics says "at least", and says it once', async (t) => {
+  const tokens = new Tokens([
+    { token: 'collector', role: 'produce' },
+    { token: 'team', role: 'read', topics: ['pods.shop', 'pods.late'] },
+  ]);
+  const nowMs = Date.now();
+  const { url, service } = await startApi(t, {
+    logger: Object.assign(await TestLogger.open(), { nowMs }),
+    limits: { bodyBytes: 2 ** 20, recordBytes: 2 ** 16 },
+    access: { tokens: () => tokens },
+  });
+  for (const name of ['pods', 'pods.shop'])
+    await service.topics.create(name, { settings: { 'otlp.format': 'line' } });
+  await send(`${url}/v1/logs`, {
+    headers: {
+      authorization: 'Bearer collector',
+      'content-type': 'application/json',
+      'dlog-topic': 'pods.shop',
+    },
+    body: storyRequestOf(new PodStory('cart', nowMs).writes(60, 'ERROR why').exits(60, 1).lines),
+  });
+  const titleNow = async () => {
+    const headers = { authorization: 'Bearer team' };
+    return JSON.parse((await send(`${url}/api/v1/search/trouble?topic=pods*`, { headers })).text).title;
+  };
+  assert.equal(await titleNow(), '1 workload in trouble');
+  Object.defineProperty(service.topics, 'shortage', { value: 'there are too many' });
+  assert.equal(await titleNow(), 'At least 1 workload in trouble');
+  const { aggregation } = SearchRun.prototype;
+  t.mock.method(SearchRun.prototype, 'aggregation', async function () {
+    return { ...(await aggregation.call(this)), complete: false, title: 'At least 1 workload in trouble' };
+  });
+  assert.equal(await titleNow(), 'At least 1 workload in trouble');
 });

@@ -317,12 +317,13 @@ describe('the list', () => {
       if (wanted.workload.name !== 'e-crash') this.deadlineMs = 0;
       return newest.call(this, limit, wanted);
     });
-    const { trouble, checked } = await troubleOf(logger);
+    const { trouble, checked, title } = await troubleOf(logger);
     assert.deepEqual(
       trouble.map(({ cause }) => cause),
       ['ERROR why', undefined, undefined, undefined],
     );
     assert.match(checked, /may be missing: time ran out/);
+    assert.equal(title, 'At least 3 workloads in trouble now, 1 earlier');
   });
 
   it('reads no line of healthy workloads', async () => {
