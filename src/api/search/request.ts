@@ -259,10 +259,12 @@ export function patternsRequestOf(request: FastifyRequest, maxMs: number): Parse
   const timing = timingOf({ buckets: String(usual), ...query }, common);
   requireFewPoints(limit, 'buckets', timing.buckets);
   const compared = query.compare === undefined ? null : comparedOf(query.compare, common);
+  // A client that follows the cursor waits for the whole scan, so no sample has to fit the timeout of one request.
+  const timeoutMs = common.isContinued ? undefined : common.timeoutMs;
   return {
     ...common,
     sinceMs: compared?.sinceMs ?? common.sinceMs,
-    output: { kind: 'patterns', limit, timing, compared, timeoutMs: common.timeoutMs },
+    output: { kind: 'patterns', limit, timing, compared, timeoutMs },
   };
 }
 

@@ -66,6 +66,7 @@ test('each aggregation reaches with its cursor what one request finds', async (t
     'values?field=ms&',
     'stats?field=ms&buckets=3&',
     'fields?',
+    'patterns?',
     'patterns?compare=1h&',
     'changes?',
   ]) {
@@ -87,6 +88,16 @@ test('each aggregation reaches with its cursor what one request finds', async (t
   const elsewhere = await get(`/api/v1/search/counts?cursor=${CURSOR}`);
   assert.deepEqual([elsewhere.matches, elsewhere.complete], [180, true]);
   assert.equal((await get('/api/v1/search/counts?cursor=n1')).code, 'invalid-request');
+});
+
+test('patterns take a sample for a request without a cursor, and not for one that continues', async (t) => {
+  const { get, opens } = await slowApi(t);
+  await get('/api/v1/search/patterns?timeout=2s');
+  await get(`/api/v1/search/patterns?timeout=2s&cursor=${CURSOR}`);
+  assert.deepEqual(
+    opens.calls.map(({ arguments: [{ output }] }) => output.timeoutMs),
+    [2000, undefined],
+  );
 });
 
 test('a slice that outlasts its request is taken by the next one', async (t) => {
