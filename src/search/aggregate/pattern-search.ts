@@ -1,6 +1,7 @@
 // The search behind /search/patterns. It paces the sample, and reads examples only for the patterns of its answer: there may be thousands
 // of others, with an example in every batch.
 import type { SearchPattern, SearchPatterns } from '../../contract/search.ts';
+import { LoggerError } from '../../errors.ts';
 import type { Span } from '../blocks/spans.ts';
 import type { Aggregation, Collector, OutputOf } from '../protocol/types.ts';
 import { isOutside } from '../scan/candidates.ts';
@@ -10,6 +11,8 @@ import { compareTexts, newestFirst } from './aggregator.ts';
 import { exampleOf, Patterns, UNREAD_LINE } from './patterns.ts';
 import { Sample } from './sample.ts';
 
+const UNREADABLE: readonly string[] = ['log-damaged', 'bucket-damaged', 'bucket-unavailable'];
+
 /** The offsets from the first to the last block or gap that may have records of the period. */
 function spanInPeriod({ index, range, request }: WalkParts): Span {
   const pieces = [...index.piecesOf({ from: range.low, to: range.high })].filter(
@@ -18,7 +21,7 @@ function spanInPeriod({ index, range, request }: WalkParts): Span {
   return { from: pieces.at(-1)?.from ?? 0, to: pieces[0]?.to ?? 0 };
 }
 
-/** An example stays without its line if retention or compaction has just removed the record. */
+/** An example stays without its line if retention or compaction has just removed the record, or if it cannot be read. */
 async function readExamples(
   partitions: readonly WalkParts[],
   patterns: readonly SearchPattern[],
@@ -33,11 +36,15 @@ async function readExamples(
       ({ range: { topic, partition } }) => topic === example.topic && partition.index === example.partition,
     ) as WalkParts;
     const span = { from: example.offset, to: example.offset + 1 };
-    await new Scanner(reader, range.partition, false, span).step(span, null, (records, recordIndexes) => {
-      for (const recordIndex of recordIndexes)
-        Object.assign(example, exampleOf(records.lazyEntryAt(recordIndex), records, recordIndex, range));
-      return true;
-    });
+    try {
+      await new Scanner(reader, range.partition, false, span).step(span, null, (records, recordIndexes) => {
+        for (const recordIndex of recordIndexes)
+          Object.assign(example, exampleOf(records.lazyEntryAt(recordIndex), records, recordIndex, range));
+        return true;
+      });
+    } catch (error) {
+      if (!(error instanceof LoggerError) || !UNREADABLE.includes(error.code)) throw error;
+    }
   }
 }
 

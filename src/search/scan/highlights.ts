@@ -132,8 +132,7 @@ export function highlightsOf(query: string): (entry: Entry) => Highlighter {
       return isAffordable;
     };
     return (text, name) => {
-      const spans: Span[] = [];
-      for (const mark of markers) spans.push(...mark(entry, text, name, spend));
+      const spans = markers.flatMap((mark) => mark(entry, text, name, spend));
       return spans.length > 0 ? joined(spans) : undefined;
     };
   };

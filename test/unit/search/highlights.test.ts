@@ -37,3 +37,8 @@ it('a term on the source marks nothing in the content', () => {
   const entry = entryOf('{"log":"shop is open","kubernetes":{"namespace_name":"shop","pod_name":"a"}}', 0);
   assert.equal(highlightsOf('namespace:="shop"')(entry)(entry.message, null), undefined);
 });
+
+it('marks a field that has thousands of values, each of which is in the message many times', () => {
+  const line = JSON.stringify({ msg: 'a '.repeat(100), k: Array(9000).fill('a') });
+  assert.deepEqual(marked('k:a', line), Array(100).fill('a'));
+});

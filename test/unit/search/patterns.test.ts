@@ -4,6 +4,7 @@ import { describe, it } from 'node:test';
 import fc from 'fast-check';
 import { patterns as lokiPatterns } from '../../../src/api/loki/answers.ts';
 import { LEVELS } from '../../../src/contract/search.ts';
+import { LoggerError } from '../../../src/errors.ts';
 import { familiesOf } from '../../../src/search/aggregate/families.ts';
 import { Patterns } from '../../../src/search/aggregate/patterns.ts';
 import { MASK, maskOf } from '../../../src/search/fields/mask.ts';
@@ -273,6 +274,15 @@ describe('the patterns of a search', () => {
       output: { kind: 'rows', limit: 9 },
     });
     assert.deepEqual([hidden.hits.length, hidden.readBytes < scanned.readBytes / 10], [1, true]);
+  });
+
+  it('keep their counts if the record of an example cannot be read', async (t) => {
+    const topic = topicOf(timed(3000, 0, 'served'));
+    using logger = loggerOf(topic, { sizes: { tailBytes: 1 } });
+    await logger.index();
+    t.mock.method(topic, 'read', () => Promise.reject(new LoggerError('log-damaged')));
+    const { patterns, isComplete } = await logger.search({ query: '', output: outputOf() });
+    assert.deepEqual([patterns[0].count, patterns[0].example.line, isComplete], [3000, '', true]);
   });
 
   it('read no example of a pattern beyond the limit', async () => {
