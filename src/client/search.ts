@@ -95,7 +95,7 @@ export interface SearchPage {
   readonly follow: string;
   /** Matches may be missing before and between these: a hint says which topics are, or a search by time ran out of time. */
   readonly partial?: true;
-  /** The likely reasons if the whole search has no match and the query looks mistaken. `higher-level`, `longer-word`, `audit-topic` and those about missing topics also come with matches. */
+  /** The likely reasons if the whole search has no match and the query looks mistaken. `higher-level`, `longer-word`, `audit-topic`, `ignored-groups` and those about missing topics also come with matches. */
   readonly hints?: readonly SearchHint[];
 }
 

@@ -26,7 +26,7 @@ import { ALL_PODS, hasNamespaceTopics, PODS_TOPIC } from './view.js';
 const PAGE_ROWS = 100;
 const DRAW_MS = 250;
 /** The hints that are shown although there are rows. */
-const BESIDE_ROWS = ['higher-level', 'longer-word', 'audit-topic'];
+const BESIDE_ROWS = ['higher-level', 'longer-word', 'audit-topic', 'ignored-groups'];
 /** A change of only these properties of the view keeps the rows. */
 const PRESENTATION = ['columns', 'show', 'stat', 'field', 'by', 'zone'];
 const LIVE_TEXTS = {

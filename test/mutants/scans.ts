@@ -69,6 +69,18 @@ const FAULTS: Faults = {
     'false',
     unit('search/searches'),
   ],
+  'scan: a costly group that nothing needs fails the search': [
+    'src/search/filter/named-groups.ts',
+    "error.code !== 'query-too-costly'",
+    'true',
+    unit('search/costly'),
+  ],
+  'scan: continued patterns are sampled': [
+    'src/api/search/request.ts',
+    'common.isContinued ?',
+    'false ?',
+    long,
+  ],
   'scan: two slices of a search run at once': [
     'src/api/search/run.ts',
     'this.#pending ??=',

@@ -105,7 +105,7 @@ async function aggregation(
     ? {}
     : await hintsOf(context.searches, scope, wanted, isEmpty, within(DEADLINES.hints.abortMs, inTime));
   throwIfRevoked(inTime);
-  const hints = withScopeHints(allHints(coverage, found), scope, wanted.query, context.service);
+  const hints = withScopeHints(allHints(run, coverage, found), scope, wanted.query, context.service);
   if (goesOn) {
     held.move();
     paused.pause(claim, { run, scope });
@@ -115,8 +115,8 @@ async function aggregation(
 }
 
 /** `found` has the hints about the query itself. */
-const allHints = (coverage: Coverage, found: Pick<SearchEnd, 'hints'>) => ({
-  hints: [...coverage.hints, ...(found.hints ?? [])],
+const allHints = (run: SearchRun, coverage: Coverage, found: Pick<SearchEnd, 'hints'>) => ({
+  hints: [...coverage.hints, ...run.groupHints, ...(found.hints ?? [])],
 });
 
 /** Sends status and header fields. Fastify no longer handles the response after this. */
@@ -205,7 +205,7 @@ async function sendRows(
   const found = failure ? {} : await hintsOf(context.searches, scope, wanted, !run.hasHits, inHintsTime);
   const gap = wanted.positions === null ? 'first' : 'repeated';
   const coverage = run.coverage({ gap: scope.gap === null ? 'none' : gap, hasTimedOut: isLate });
-  const hints = withScopeHints(allHints(coverage, found), scope, wanted.query, context.service);
+  const hints = withScopeHints(allHints(run, coverage, found), scope, wanted.query, context.service);
   const end = endOf(run, coverage, isLate, failure);
   response.end(jsonOf({ end: { ...end, ...(coverage.partial && { partial: true }), ...hints } }));
 }

@@ -1,6 +1,6 @@
 // One search over the offsets that are committed when it begins: asks the thread for slices, and knows how far it has got.
 
-import type { SearchProgress } from '../../contract/search.ts';
+import type { SearchHint, SearchProgress } from '../../contract/search.ts';
 import { mapInTurns } from '../../lib/turns.ts';
 import {
   encodeCursor,
@@ -54,6 +54,8 @@ export class SearchRun implements Disposable {
   /** The slice that is under way. It outlasts a request whose time is up. */
   #pending: Promise<Slice> | null = null;
   #frontierMs: number | undefined;
+  /** By detail, because each slice repeats them. */
+  readonly #groupHints = new Map<string, SearchHint>();
   readonly #startMs = performance.now();
   /** See `Slice` for these four. */
   reachedLogMs: number | undefined;
@@ -148,6 +150,10 @@ export class SearchRun implements Disposable {
 
   get hasHits(): boolean {
     return this.#hits > 0;
+  }
+
+  get groupHints(): SearchHint[] {
+    return [...this.#groupHints.values()];
   }
 
   get isFull(): boolean {
@@ -258,6 +264,7 @@ export class SearchRun implements Disposable {
     this.isIndexBehind ||= slice.isIndexBehind === true;
     this.mayHaveSkipped ||= slice.mayHaveSkipped === true;
     this.hasReadRecent = slice.hasReadRecent === true;
+    for (const hint of slice.groupHints ?? []) this.#groupHints.set(hint.detail, hint);
     this.#readBytes = this.#formerReadBytes + slice.readBytes;
     const wantsMore = 'limit' in output && this.#hits < output.limit && !isLate;
     const hasNextRound = wantsMore && this.#rounds.waitingOffsets > 0;

@@ -1,9 +1,13 @@
 // Makes the named groups of a query's expressions into fields of its matches, as `took` is for `/after (?<took>\d+)ms/ took:>1000`.
 // The index has no such field, so only records decide about it. A query whose terms and output use no group runs as if it had none.
+// A group that no term or statistic names is an extra: if it takes too long on a record, that record stays a match without it.
+import type { SearchHint } from '../../contract/search.ts';
+import { LoggerError } from '../../errors.ts';
 import { Expression } from '../expression.ts';
 import { type Entry, readerOf } from '../fields/entry.ts';
 import type { Output, SearchRequest } from '../protocol/types.ts';
 import { type Syntax, wantedTermsOf } from '../query/syntax.ts';
+import { limited } from './pace.ts';
 import { compileAll, type Query, queryOf } from './query.ts';
 import { valueTestOf } from './values.ts';
 
@@ -12,6 +16,16 @@ const GROUPS_MAX = 32;
 /** A match that captures copies the places of its groups. For so many, that takes as long as the match itself. */
 const GROUPS_PER_COST = 8;
 const ALL: Syntax = { kind: 'and', operands: [] };
+
+const TOO_COSTLY: SearchHint = {
+  code: 'ignored-groups',
+  detail: 'Some long lines lack the fields of the named groups, because reading those took too long.',
+};
+
+export interface QueryWithGroups extends Query {
+  /** Says which groups have given no fields so far. */
+  hints(): SearchHint[];
+}
 
 type Reader = (entry: Entry) => readonly string[];
 
@@ -31,31 +45,36 @@ function searchedTextsOf({ message, values, lineFrom, timeField, textLines, json
   return [...messages, ...own, ...wrapping, ...textLines, ...jsonLines];
 }
 
-function extractorsOf(syntax: Syntax): Extractor[] {
+/** `ignored` are the names of the groups beyond the limit. */
+function extractorsOf(syntax: Syntax): { extractors: Extractor[]; ignored: string[] } {
   const extractors: Extractor[] = [];
+  const ignored: string[] = [];
   let left = GROUPS_MAX;
   for (const term of wantedTermsOf(syntax)) {
     if (term.kind !== 'expression' || !/\(\?P?</.test(term.source)) continue;
     const expression = new Expression(term.source);
-    const groups = Object.entries(expression.program.namedGroups())
-      // A level must be one of the known ones.
-      .filter(([name]) => name !== 'level')
-      .slice(0, left)
-      .map(([name, number]) => ({ name, number, read: readerOf(name) }));
+    // A level must be one of the known ones.
+    const all = Object.entries(expression.program.namedGroups()).filter(([name]) => name !== 'level');
+    const groups = all.slice(0, left).map(([name, number]) => ({ name, number, read: readerOf(name) }));
+    ignored.push(...all.slice(left).map(([name]) => name));
     left -= groups.length;
     const textsOf = term.field === null ? searchedTextsOf : readerOf(term.field);
     if (groups.length > 0) extractors.push({ expression, textsOf, groups });
   }
-  return extractors;
+  return { extractors, ignored };
 }
 
 const namesOf = (extractors: readonly Extractor[]): string[] =>
   extractors.flatMap(({ groups }) => groups.map(({ name }) => name));
 
-export const groupNamesOf = (syntax: Syntax): string[] => namesOf(extractorsOf(syntax));
+export const groupNamesOf = (syntax: Syntax): string[] => namesOf(extractorsOf(syntax).extractors);
 
-const costOf = ({ expression }: Extractor): number =>
-  expression.instructions * (1 + expression.program.groupCount() / GROUPS_PER_COST);
+const costOf = (extractors: readonly Extractor[]): number =>
+  extractors.reduce(
+    (sum, { expression }) =>
+      sum + expression.instructions * (1 + expression.program.groupCount() / GROUPS_PER_COST),
+    0,
+  );
 
 /** Returns a function that sets `captured`, once for each entry. */
 function capturerOf(extractors: readonly Extractor[]): (entry: Entry) => Entry {
@@ -80,7 +99,8 @@ function capturerOf(extractors: readonly Extractor[]): (entry: Entry) => Entry {
   };
 }
 
-function showsAny(output: Output, names: readonly string[]): boolean {
+/** Whether the output counts or measures one of these fields. */
+function countsAny(output: Output, names: readonly string[]): boolean {
   switch (output.kind) {
     case 'counts':
       return names.some((name) => name === output.by?.field);
@@ -89,9 +109,12 @@ function showsAny(output: Output, names: readonly string[]): boolean {
     case 'stats':
       return names.some((name) => name === output.field || output.by.includes(name));
     default:
-      return output.kind === 'fields' || ('withFields' in output && output.withFields);
+      return false;
   }
 }
+
+const showsAllFields = (output: Output): boolean =>
+  output.kind === 'fields' || ('withFields' in output && output.withFields);
 
 function testsAny(syntax: Syntax, names: readonly string[]): boolean {
   if ('operands' in syntax) return syntax.operands.some((operand) => testsAny(operand, names));
@@ -113,23 +136,83 @@ function withCaptured(syntax: Syntax, names: readonly string[], capture: (entry:
   return { kind: 'or', operands: [{ kind: 'check', matches, like: ALL, cost: 0 }, syntax] };
 }
 
-/** The query of a search. Throws LoggerError: invalid-query. */
-export function queryWithGroupsOf({ query: text, output }: Pick<SearchRequest, 'query' | 'output'>): Query {
-  const query = queryOf(text);
-  const extractors = extractorsOf(query.syntax);
-  const names = namesOf(extractors);
-  const needsEntries = names.length > 0 && showsAny(output, names);
-  if (!needsEntries && !testsAny(query.syntax, names)) return query;
-  const capture = capturerOf(extractors);
+/** Adds the groups that the search cannot do without. With `isCounted`, each match has them, also if no term has read them. */
+function withRequired(
+  syntax: Syntax,
+  text: string,
+  required: readonly Extractor[],
+  capture: (entry: Entry) => Entry,
+  isCounted: boolean,
+): Query {
   const matches = (entry: Entry): boolean => {
-    capture(entry);
+    if (isCounted) capture(entry);
     return true;
   };
   // As a part of the query, capturing runs under its time limit. As the last part, its cost makes no valid query too large.
-  const cost = extractors.reduce((sum, one) => sum + costOf(one), 0);
   const operands: Syntax[] = [
-    withCaptured(query.syntax, names, capture),
-    { kind: 'check', matches, like: ALL, cost },
+    withCaptured(syntax, namesOf(required), capture),
+    { kind: 'check', matches, like: ALL, cost: costOf(required) },
   ];
-  return { ...compileAll({ kind: 'and', operands }, text), needsEntries };
+  return compileAll({ kind: 'and', operands }, text);
+}
+
+/** Captures under a time limit of its own, and leaves the entry as it was if that does not suffice. Call `add` within `paced`. */
+function extrasOf(capture: (entry: Entry) => Entry, cost: number) {
+  const work = (entry: Entry): boolean => Boolean(capture(entry));
+  const thorough = limited(work, cost);
+  // After one failure, further long lines do not hold up the search for a second each.
+  const brief = limited(work, cost, { hasSlowLane: false });
+  const extras = {
+    hasSkipped: false,
+    add(entry: Entry): void {
+      const { captured = new Map<string, string>() } = entry;
+      try {
+        (extras.hasSkipped ? brief : thorough)(entry);
+      } catch (error) {
+        if (!(error instanceof LoggerError) || error.code !== 'query-too-costly') throw error;
+        entry.captured = captured;
+        extras.hasSkipped = true;
+      }
+    },
+  };
+  return extras;
+}
+
+function limitHints([first]: readonly string[]): SearchHint[] {
+  if (first === undefined) return [];
+  const detail = `Only the first ${GROUPS_MAX} named groups of a query become fields. The groups from ${first} on only match.`;
+  return [{ code: 'ignored-groups', detail }];
+}
+
+/** The query of a search. Throws LoggerError: invalid-query. */
+export function queryWithGroupsOf({
+  query: text,
+  output,
+}: Pick<SearchRequest, 'query' | 'output'>): QueryWithGroups {
+  const plain = queryOf(text);
+  const { extractors, ignored } = extractorsOf(plain.syntax);
+  const isCounted = countsAny(output, namesOf(extractors));
+  const required = extractors.filter((one) => {
+    const names = namesOf([one]);
+    return countsAny(output, names) || testsAny(plain.syntax, names);
+  });
+  const capture = capturerOf(required);
+  const query =
+    required.length === 0 ? plain : withRequired(plain.syntax, text, required, capture, isCounted);
+  // A highlight marks the value of a group that a term tests.
+  const marksGroups = required.length > 0 && 'withHighlights' in output && output.withHighlights;
+  if (extractors.length === 0 || !(showsAllFields(output) || marksGroups))
+    return { ...query, needsEntries: isCounted, hints: () => limitHints(ignored) };
+  const captureAll = required.length === extractors.length ? capture : capturerOf(extractors);
+  const extras = extrasOf(captureAll, costOf(extractors));
+  return {
+    ...query,
+    matches(entry) {
+      if (!query.matches(entry)) return false;
+      extras.add(entry);
+      return true;
+    },
+    needsEntries: true,
+    hints: () => [...limitHints(ignored), ...(extras.hasSkipped ? [TOO_COSTLY] : [])],
+  };
 }

@@ -54,6 +54,12 @@ export function allowanceOf(ms: number): () => boolean {
   };
 }
 
+const tooCostly = (): LoggerError =>
+  new LoggerError(
+    'query-too-costly',
+    'the query takes too long on one large record: simplify its expressions, or add a word or a time that excludes the record',
+  );
+
 function withinLongLimit(work: () => boolean): boolean {
   const startMs = processorMs();
   let result = within(LONG_MS, work);
@@ -62,10 +68,7 @@ function withinLongLimit(work: () => boolean): boolean {
   if (result === null && share < SHARE_MIN)
     result = within(Math.ceil(Math.min(WAITED_MS_MAX, (SHARE_MIN * LONG_MS) / share)), work);
   if (result !== null) return result;
-  throw new LoggerError(
-    'query-too-costly',
-    'the query takes too long on one large record: simplify its expressions, or add a word or a time that excludes the record',
-  );
+  throw tooCostly();
 }
 
 interface Pace {
@@ -81,8 +84,12 @@ class Postponed extends Error {
   }
 }
 
-/** `cost` is the steps that each character may take. Call the result within `paced`. */
-export function limited(matches: (entry: Entry) => boolean, cost: number): (entry: Entry) => boolean {
+/** `cost` is the steps that each character may take. Call the result within `paced`. Without the slow lane, it fails at the short limit. */
+export function limited(
+  matches: (entry: Entry) => boolean,
+  cost: number,
+  { hasSlowLane = true } = {},
+): (entry: Entry) => boolean {
   const pace = { isInSlowLane: false };
   return (entry) => {
     if (entry instanceof LazyEntry && entry.charsMax * cost <= UNLIMITED_STEPS_MAX) return matches(entry);
@@ -92,12 +99,25 @@ export function limited(matches: (entry: Entry) => boolean, cost: number): (entr
     if (chars * cost <= UNLIMITED_STEPS_MAX) return matches(entry);
     if (pace.isInSlowLane) return withinLongLimit(() => matches(entry));
     const result = within(SHORT_MS, () => matches(entry));
-    if (result === null) throw new Postponed(pace);
+    if (result === null) throw hasSlowLane ? new Postponed(pace) : tooCostly();
     return result;
   };
 }
 
 const slowLane = queueOf('slowMatch');
+
+/** A scan may have several limited matches, such as a query and its named groups. Each can be postponed once. */
+async function withLongLimit({ pace }: Postponed, scan: () => void | Promise<void>): Promise<void> {
+  pace.isInSlowLane = true;
+  try {
+    await scan();
+  } catch (error) {
+    if (!(error instanceof Postponed)) throw error;
+    await withLongLimit(error, scan);
+  } finally {
+    pace.isInSlowLane = false;
+  }
+}
 
 /** Runs `scan`, and once more in the slow lane if one of its matches was postponed. Rejects with LoggerError: query-too-costly. */
 export async function paced(scan: () => void | Promise<void>): Promise<void> {
@@ -107,11 +127,9 @@ export async function paced(scan: () => void | Promise<void>): Promise<void> {
     if (!(error instanceof Postponed)) throw error;
     await slowLane.run(async () => {
       const startMs = processorMs();
-      error.pace.isInSlowLane = true;
       try {
-        await scan();
+        await withLongLimit(error, scan);
       } finally {
-        error.pace.isInSlowLane = false;
         // The other searches get at least half of the thread.
         await sleep(Math.min(LONG_MS, processorMs() - startMs));
       }

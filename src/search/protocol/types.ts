@@ -122,7 +122,7 @@ export type Output =
       readonly timing: Timing;
       readonly compared: Compared | null;
       /** If all records would take longer, a sample is counted. */
-      readonly timeoutMs?: number;
+      readonly timeoutMs?: number | undefined;
     }
   | { readonly kind: 'changes'; readonly limit: number; readonly stepMs: number; readonly compared: Compared }
   /** `period` is the one that was asked for, and has an end. The search also covers the day before that end. */
@@ -218,6 +218,8 @@ export interface Slice {
   readonly mayHaveSkipped?: boolean;
   /** Also by time, while the index is behind: only records that state a time beyond SHORT_AHEAD_MS can still match. */
   readonly hasReadRecent?: boolean;
+  /** About the query's named groups that have given no fields. */
+  readonly groupHints?: readonly SearchHint[];
   readonly readBytes: number;
   /** True if nothing is left, or the limit is reached. */
   readonly isDone: boolean;

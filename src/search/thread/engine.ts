@@ -19,7 +19,7 @@ import { Indexes, type IndexOptions, nameOf } from '../blocks/indexes.ts';
 import { SIZES } from '../blocks/layout.ts';
 import type { PartitionIndex } from '../blocks/partition-index.ts';
 import { SearchedIndex } from '../blocks/searched-index.ts';
-import { queryWithGroupsOf } from '../filter/named-groups.ts';
+import { type QueryWithGroups, queryWithGroupsOf } from '../filter/named-groups.ts';
 import type { Query } from '../filter/query.ts';
 import { Archiver } from '../indexer/archiver.ts';
 import { blockPartOf } from '../indexer/copier.ts';
@@ -63,6 +63,7 @@ interface Search {
   readonly job: Job;
   readonly collector: Collector;
   readonly readers: readonly PartitionReader[];
+  readonly query: QueryWithGroups;
   readonly isBehind: boolean;
   readonly output: SearchRequest['output'];
 }
@@ -167,7 +168,7 @@ export class Engine implements EngineCalls {
     const walked = isBehind ? partitions.map((parts) => ({ ...parts, hurryAtMs })) : partitions;
     const collector = await this.#collectorOf(request, walked, () => this.#aggregationBytes(id));
     const job = this.#scheduler.open(applicantOf(request));
-    this.#searches.set(id, { job, collector, readers, isBehind, output: request.output });
+    this.#searches.set(id, { job, collector, readers, query, isBehind, output: request.output });
   }
 
   #searchedIndexOf(partition: PartitionState, local: PartitionIndex): SearchedIndex {
@@ -269,7 +270,7 @@ export class Engine implements EngineCalls {
   }
 
   async next(id: number, isLate = false, isInTheWay = false): Promise<Slice> {
-    const { job, collector, readers, isBehind, output } = this.#search(id);
+    const { job, collector, readers, query, isBehind, output } = this.#search(id);
     if (isInTheWay && job.isLong && !isLate)
       throw new LoggerError(
         'too-many-requests',
@@ -285,6 +286,7 @@ export class Engine implements EngineCalls {
     return {
       ...slice,
       isIndexBehind: isBehind,
+      groupHints: query.hints(),
       readBytes: readers.reduce((sum, reader) => sum + reader.readBytes, 0),
     };
   }
