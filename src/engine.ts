@@ -80,7 +80,11 @@ function collectAndFree(): void {
  * would not fit a pod. Nor would a doubled heap in a process that is large for other reasons, such as the search thread. Near the
  * limit, a collection in the background is too slow: it keeps all that is allocated while it runs.
  */
-export function limitGarbage(memoryBytes: number, limitBytes = Number.POSITIVE_INFINITY): void {
+export function limitGarbage(
+  memoryBytes: number,
+  limitBytes = Number.POSITIVE_INFINITY,
+  socketBytes = (): number => 0,
+): void {
   plannedBytes = memoryBytes;
   /** The least resident size, and the least size of all buffers, since the last forced collection. */
   let leastBytes = Number.POSITIVE_INFINITY;
@@ -97,8 +101,10 @@ export function limitGarbage(memoryBytes: number, limitBytes = Number.POSITIVE_I
     const isSteady = !hasManyBuffers && part < TIGHT_PART && sizeBytes - lastBytes < STEADY_GROWTH_BYTES;
     lastBytes = sizeBytes;
     if (isCrowded) (isSteady ? steadyCheck : nextCheck).refresh();
-    const isCritical = sizeBytes >= CRITICAL_PART * limitBytes;
-    const isAtLimit = sizeBytes >= EXHAUSTED_PART * limitBytes;
+    // The container's limit also counts the kernel's socket buffers.
+    const chargedBytes = sizeBytes + socketBytes();
+    const isCritical = chargedBytes >= CRITICAL_PART * limitBytes;
+    const isAtLimit = chargedBytes >= EXHAUSTED_PART * limitBytes;
     leastBytes = Math.min(leastBytes, sizeBytes);
     leastBuffersBytes = Math.min(leastBuffersBytes, heap.external_memory);
     // V8 counts a buffer long before a request has filled it, so the resident size decides. But that misses dead buffers, which is fatal

@@ -190,6 +190,7 @@ function contextOf(options: ApiOptions): ApiContext {
       maxConnectionsPerAddress: bounds.maxConnectionsPerAddress,
       spareConnections: bounds.spareConnections,
       onSlowReader: () => metrics.onSlowReader(),
+      onOpen: (socket) => service.memory.sockets?.govern(socket),
     }),
   };
 }

@@ -85,6 +85,7 @@ export class Connection {
     this.#options = options;
     this.#responder = new Responder(options, socket, () => this.#evict('slow-reader'));
     this.#sender = { socket, onEvicted: () => this.#evict('slow-sender') };
+    options.memory.sockets?.govern(socket, (stall) => this.#evict(stall));
     socket.setNoDelay(true);
     readSocket(socket, {
       target: () => this.#frames.target,

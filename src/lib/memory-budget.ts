@@ -6,6 +6,8 @@
 import { USUAL_BUDGET_BYTES } from '../limits.ts';
 import { type Arbiter, Arbiters } from './arbiter.ts';
 import { RESOURCES, type Resource } from './queues.ts';
+import { SocketMemory } from './socket-memory.ts';
+import { openKernel } from './socket-table.ts';
 
 const SHARES = {
   /** DLOG_MAX_PENDING_BYTES limits them instead, and the others make room. */
@@ -33,11 +35,19 @@ type Kind = keyof typeof SHARES;
 
 export class MemoryBudget {
   readonly arbiters = new Arbiters();
+  /** Null unless `limitSockets` has taken effect. */
+  sockets: SocketMemory | null = null;
   readonly #accounts = new Map<Kind, Account>();
   readonly #pool: Pool;
 
   constructor(maxBytes = USUAL_BUDGET_BYTES) {
     this.#pool = { maxBytes, heldBytes: 0, trims: [], arbiters: [] };
+  }
+
+  /** Keeps the kernel's socket buffers within what the process leaves of the container's limit. Does nothing without a limit or Linux. */
+  limitSockets(limitBytes: number, residentBytes: () => number = process.memoryUsage.rss): void {
+    const kernel = Number.isFinite(limitBytes) ? openKernel() : null;
+    this.sockets = kernel && new SocketMemory({ limitBytes, kernel, arbiters: this.arbiters, residentBytes });
   }
 
   /** The sum over all accounts. */

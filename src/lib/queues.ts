@@ -20,6 +20,8 @@ export const RESOURCES = {
   newResponses: { waitMs: 10 * seconds },
   responses: { waitMs: 10 * seconds },
   bucketResponses: { waitMs: 10 * seconds },
+  /** The kernel's buffers of clients' connections. Their writes wait in socket-memory.ts, until the connection's own timeouts. */
+  sockets: { waitMs: 0 },
   /** Reads over HTTP, once for each source. */
   reads: { places: 256, waitMs: 10 * seconds },
   /** Event streams and long polls: DLOG_MAX_READERS. */

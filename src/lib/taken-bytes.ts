@@ -3,24 +3,13 @@
 import { fstatSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import type { Socket } from 'node:net';
+import { rowsOf, TABLES, tcpHandleOf } from './socket-table.ts';
 
 /** Reading the table takes a thread some milliseconds. */
 const TABLE_EVERY_MS = 50;
-const TABLES = ['/proc/net/tcp', '/proc/net/tcp6'];
 const CALM_TABLES_MIN = 3;
 /** This much may drain although the client reads nothing. */
 const IN_FLIGHT_BYTES = 128 * 1024;
-/** The columns `tx_queue` and `inode`, as in the kernel's Documentation/networking/proc_net_tcp.rst. */
-const ROW = /^ *(?:\S+ ){4}(\w+):\S+(?: +\S+){4} +(\d+)/gm;
-
-/** The fields that Node's own socket timeout uses (`_onTimeout` in its lib/net.js). They are not public: without them, only whole writes count. */
-interface Handle {
-  readonly fd?: number;
-  readonly bytesWritten?: number;
-  readonly writeQueueSize?: number;
-  /** The TCP connection below TLS. */
-  readonly _parent?: Handle;
-}
 
 interface Reader {
   acceptedBytes: number;
@@ -36,11 +25,14 @@ const readers = new WeakMap<Socket, Reader>();
 const pausing = new Map<number, Reader>();
 let nextTableMs = 0;
 
+/** Sockets whose writes wait for socket-memory.ts, and not for their clients. */
+export const heldBack = new WeakSet<Socket>();
+
 /** `Holder.movedBytes` for a client that reads. It grows with the client's progress, but may count bytes twice. */
 export function takenBytesOf(socket: Socket): number | null {
-  if (socket.writableLength === 0) return null;
-  const handle = (socket as { readonly _handle?: Handle | null })._handle;
-  const { fd = -1, bytesWritten, writeQueueSize } = handle?._parent ?? handle ?? {};
+  if (socket.writableLength === 0 || heldBack.has(socket)) return null;
+  // Without these fields, only whole writes count.
+  const { fd = -1, bytesWritten, writeQueueSize } = tcpHandleOf(socket) ?? {};
   const acceptedBytes = (bytesWritten ?? socket.bytesWritten) - (writeQueueSize ?? socket.writableLength);
   const reader = readers.get(socket) ?? { acceptedBytes: -1, queuedBytes: 0, drainedBytes: 0, calmTables: 0 };
   readers.set(socket, reader);
@@ -60,12 +52,13 @@ export const isPauseConfirmed = (socket: Socket): boolean =>
 
 async function readTable(): Promise<void> {
   nextTableMs = Number.POSITIVE_INFINITY;
-  const tables = await Promise.all(TABLES.map((file) => readFile(file, 'latin1').catch(() => '')));
+  const tables = await Promise.all(
+    Object.values(TABLES).map((file) => readFile(file, 'latin1').catch(() => '')),
+  );
   for (const reader of pausing.values()) reader.calmTables += 1;
-  for (const [, queued = '', inode] of tables.join('').matchAll(ROW)) {
-    const reader = pausing.get(Number(inode));
+  for (const [inode, { unsentBytes: queuedBytes }] of rowsOf(tables.join(''))) {
+    const reader = pausing.get(inode);
     if (reader === undefined) continue;
-    const queuedBytes = Number.parseInt(queued, 16);
     reader.drainedBytes += Math.max(0, reader.queuedBytes - queuedBytes);
     if (queuedBytes < reader.queuedBytes && reader.drainedBytes > IN_FLIGHT_BYTES) reader.calmTables = 1;
     reader.queuedBytes = queuedBytes;

@@ -78,6 +78,7 @@ export async function startLogger(
   const memory = planMemory(config, out);
   await using building = new AsyncDisposableStack();
   building.defer(() => stdout.flushSync());
+  building.use(memory.sockets);
   const stop = await build({ config, out, stdout, die, thread, memory }, building);
   const built = building.move();
   return {
@@ -89,7 +90,7 @@ export async function startLogger(
   };
 }
 
-/** Fits the budget and the garbage collector to the container's limit. */
+/** Fits the budget, the socket buffers and the garbage collector to the container's limit. */
 function planMemory(config: LoggerContext['config'], out: LoggerContext['out']): MemoryBudget {
   // Without a limit, Node reports 0 or 2⁶⁴.
   const reportedBytes = process.constrainedMemory() || Infinity;
@@ -97,8 +98,10 @@ function planMemory(config: LoggerContext['config'], out: LoggerContext['out']):
   const warning = memoryWarning(config, Math.min(limitBytes, totalmem()));
   if (warning !== null) out.warn(warning);
   const plannedBytes = plannedMemoryOf(config.maxPendingBytes, limitBytes);
-  limitGarbage(plannedBytes, limitBytes);
-  return new MemoryBudget(budgetOf(plannedBytes));
+  const memory = new MemoryBudget(budgetOf(plannedBytes));
+  memory.limitSockets(limitBytes);
+  limitGarbage(plannedBytes, limitBytes, () => memory.sockets?.heldBytes ?? 0);
+  return memory;
 }
 
 /** Returns the function that ends leadership in an orderly way. Call it before the parts are closed. */

@@ -25,6 +25,8 @@ interface ConnectionBounds extends SlowReaderBounds {
   readonly maxConnections: number;
   readonly maxConnectionsPerAddress: number;
   readonly spareConnections: number;
+  /** Called for each connection, after its TLS handshake. */
+  readonly onOpen?: (socket: Socket) => void;
 }
 
 /** A connection that counts towards the limits, from its first byte and including the TLS handshake. */
@@ -65,6 +67,7 @@ export class Connections {
       place.socket = socket;
       this.#connections.set(socket, { exchanges: [], isSpare: place.isSpare, broken: false });
       this.#slowReaders.watch(socket);
+      this.#bounds.onOpen?.(socket);
       socket.once('close', () => this.#connections.delete(socket));
     });
     // Before Fastify's own listener, which may answer at once.
