@@ -3,7 +3,7 @@
 // the new file system.
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
-import { mkdtemp, readFile, rm, stat, statfs, writeFile } from 'node:fs/promises';
+import { mkdtemp, rm, statfs } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -13,6 +13,7 @@ import type { Arena } from '../arena.ts';
 import { type Fault, type Forgotten, type Strike, strike } from '../fault.ts';
 import { valueIn } from '../gauges.ts';
 import { loggerUrl } from '../load.ts';
+import { writeLimitOf } from './write-limit.ts';
 
 const FULL_MS = 10_000;
 const SLOW_MS = 20_000;
@@ -25,7 +26,6 @@ const SLOW_WRITES_PER_SECOND = 10;
 const SLOW_LEAST_MS = 25;
 const SEEN_MS = 5000;
 const SYNCS = 'distributed_logger_log_fsync_duration_seconds';
-const KERNEL_THROTTLE = 'blkio.throttle.write_iops_device';
 
 export const indexOf = (pod: string): number => Number(/-(\d+)$/.exec(pod)?.[1]);
 
@@ -168,20 +168,8 @@ async function syncs(arena: Arena, pod: string): Promise<{ count: number; second
   return { count: valueIn(text, `${SYNCS}_count`), seconds: valueIn(text, `${SYNCS}_sum`) };
 }
 
-/**
- * Limits writes per second in the kernel, both for the logger's control group and for the kernel threads that
- * write its journal.
- */
 async function slow(arena: Arena, pod: string, disk: OwnDisk): Promise<Strike> {
-  const { rdev } = await stat(disk.device);
-  const device = `${rdev >> 8}:${rdev & 0xff}`;
-  const pid = await arena.pid(pod, 'logger');
-  const group = /^\d+:blkio:(.*)$/m.exec(await readFile(`/proc/${pid}/cgroup`, 'utf8'))?.[1];
-  if (group === undefined) throw new Error(`${pod} is in no control group of block devices`);
-  const limit = async (writesPerSecond: number): Promise<void> => {
-    for (const name of ['/', group])
-      await writeFile(join('/sys/fs/cgroup/blkio', name, KERNEL_THROTTLE), `${device} ${writesPerSecond}`);
-  };
+  const limit = await writeLimitOf(await arena.pid(pod, 'logger'), disk.device);
   return strike({
     target: `${pod} at ${SLOW_WRITES_PER_SECOND} writes a second`,
     make: async () => {
@@ -199,7 +187,7 @@ async function slow(arena: Arena, pod: string, disk: OwnDisk): Promise<Strike> {
       console.log(`${pod}: ${count - before.count} syncs of ${meanMs.toFixed(1)} ms in the mean`);
       assert.ok(count === before.count || meanMs > SLOW_LEAST_MS, 'the disk is not slow');
     },
-    heal: () => limit(0),
+    heal: () => limit(null),
     restore: () => disk.unmount(),
   });
 }

@@ -6,6 +6,7 @@ cache=${LAB_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/kubernetes-lab}
 state=${LAB_STATE:-/var/tmp/kubernetes-lab}
 bin=$cache/bin
 kubeconfig=$state/admin.kubeconfig
+cgroups=/sys/fs/cgroup
 node_program=$project/node_modules/.bin/node
 
 debian_release=bookworm
@@ -26,6 +27,9 @@ node_ip() { echo "10.200.0.$((10 + $1))"; }
 node_pod_cidr() { echo "10.244.$1.0/24"; }
 kubectl() { KUBECONFIG=$kubeconfig "$bin/kubectl" "$@"; }
 buildah() { command buildah --root "$cache/images" --runroot "$state/images" --storage-driver overlay "$@"; }
+
+# is_cgroup_v2 ROOT: a machine that mounts both versions counts as v1, as it does for the kubelet.
+is_cgroup_v2() { [ -e "$1/cgroup.controllers" ]; }
 
 # Prints the numbers of the nodes that exist.
 nodes() {

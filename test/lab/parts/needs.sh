@@ -42,7 +42,7 @@ missing_needs() {
   [ "$EUID" -eq 0 ] || lacks 'root'
   missing_system /etc/os-release
   missing_programs
-  missing_control_groups /sys/fs/cgroup
+  missing_control_groups "$cgroups"
   missing_kernel_features
   missing_space
 }
@@ -65,20 +65,21 @@ missing_programs() {
   [ -x "$node_program" ] || lacks "the project's dependencies: run 'npm ci' in $project"
 }
 
-# missing_control_groups ROOT: a node's power failure and the faults of slow disks use the files of cgroup v1.
+# missing_control_groups ROOT: the controllers that the kubelet and the faults of slow disks use.
 missing_control_groups() {
-  local controller absent=()
-  for controller in blkio cpu cpuacct cpuset devices freezer memory pids; do
-    [ -e "$1/$controller/cgroup.procs" ] || absent+=("$controller")
-  done
-  if [ -e "$1/cgroup.controllers" ]; then
-    lacks "cgroup v1; this machine uses v2. To switch, run this as root:
-      mkdir -p /etc/default/grub.d
-      echo 'GRUB_CMDLINE_LINUX=\"\$GRUB_CMDLINE_LINUX systemd.unified_cgroup_hierarchy=0\"' >/etc/default/grub.d/zz-cgroup-v1.cfg
-      update-grub && reboot"
-  elif [ ${#absent[@]} -gt 0 ]; then
-    lacks "these controllers of cgroup v1 in $1: ${absent[*]}"
+  local controller version absent=()
+  if is_cgroup_v2 "$1"; then
+    version=v2
+    for controller in cpu cpuset io memory pids; do
+      grep -qw "$controller" "$1/cgroup.controllers" || absent+=("$controller")
+    done
+  else
+    version=v1
+    for controller in blkio cpu cpuacct cpuset devices freezer memory pids; do
+      [ -e "$1/$controller/cgroup.procs" ] || absent+=("$controller")
+    done
   fi
+  [ ${#absent[@]} -eq 0 ] || lacks "these controllers of cgroup $version in $1: ${absent[*]}"
 }
 
 missing_kernel_features() {

@@ -31,7 +31,7 @@ start_node() {
   mkdir -p "$folder/cni" "$folder/kubelet" "$folder/pods" /var/log/pods
   [ -f "$pki/$name.crt" ] || make_certificate "$name" "/O=system:nodes/CN=system:node:$name"
   make_kubeconfig "$folder/kubeconfig" "$name"
-  make_control_groups "lab-$name"
+  make_control_group "$n"
   configure_containerd "$n"
   configure_kubelet "$n"
 
@@ -51,35 +51,14 @@ start_node() {
 
 # A power failure: the link goes down, and every process of the node ends at once. The volumes stay.
 kill_node() {
-  local n=$1 group=/sys/fs/cgroup/pids/lab-node-$1 daemon
+  local n=$1 daemon
   set_link "$n" down 2>/dev/null || true
   for daemon in kubelet containerd kube-proxy; do stop "$daemon-$n" -KILL; done
   # Repeated, because a process may fork meanwhile.
   for _ in 1 2 3; do
-    # shellcheck disable=SC2038 # xargs reads process ids, not names of files.
-    find "$group" -name cgroup.procs -exec cat {} + 2>/dev/null | xargs -r kill -KILL 2>/dev/null || true
+    pod_processes "$n" | xargs -r kill -KILL 2>/dev/null || true
     pgrep -f "containerd-shim.*$state/node-$n/" | xargs -r kill -KILL 2>/dev/null || true
     sleep 0.1
-  done
-}
-
-make_control_groups() {
-  local controller
-  for controller in /sys/fs/cgroup/*/; do
-    controller=${controller%/}
-    [ "${controller##*/}" != unified ] || continue
-    mkdir -p "$controller/$1" 2>/dev/null || true
-    if [ "${controller##*/}" = cpuset ]; then
-      cat "$controller/cpuset.cpus" >"$controller/$1/cpuset.cpus"
-      cat "$controller/cpuset.mems" >"$controller/$1/cpuset.mems"
-    fi
-  done
-}
-
-remove_control_groups() {
-  local group
-  for group in /sys/fs/cgroup/*/lab-node-*; do
-    find "$group" -depth -type d -exec rmdir {} + 2>/dev/null || true
   done
 }
 

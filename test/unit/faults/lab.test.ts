@@ -112,10 +112,13 @@ describe('the lab', { skip: process.platform !== 'linux' && 'it runs only on Lin
     }
   });
 
-  test('cgroup v2 is refused with the remedy, and v1 needs each controller', (t) => {
+  test('it accepts cgroup v1 and v2, and names their missing controllers', (t) => {
     const { root, write, ask } = machine(t);
-    write('v2/cgroup.controllers');
-    assert.match(ask('missing_control_groups', `${root}/v2`), /uses v2.*unified_cgroup_hierarchy=0/s);
+    write('v2/cgroup.controllers', 'cpuset memory pids\n');
+    assert.match(ask('missing_control_groups', `${root}/v2`), /v2 in .*: cpu io\n$/);
+    write('v2/cgroup.controllers', 'cpuset cpu io memory hugetlb pids rdma misc\n');
+    assert.equal(ask('missing_control_groups', `${root}/v2`), '');
+    write('v1/unified/cgroup.controllers');
     for (const name of ['cpu', 'cpuacct', 'cpuset', 'devices', 'freezer', 'memory'])
       write(`v1/${name}/cgroup.procs`);
     assert.match(ask('missing_control_groups', `${root}/v1`), /: blkio pids\n$/);
