@@ -3,7 +3,6 @@
 
 packages=(containerd runc containernetworking-plugins etcd-server conntrack iptables ebtables socat ethtool iproute2
   buildah busybox debootstrap e2fsprogs procps openssl curl gcc libc6-dev)
-kubernetes_version=1.34.3
 # The Collector's module needs this version of Go. Debian 12 has 1.19.
 go_minimum=1.26
 go_version=1.26.3
@@ -25,7 +24,7 @@ build() {
 
 # For commands that tests run often. These programs are the last that the build gets.
 build_once() {
-  if [ ! -x "$bin/pause" ] || [ ! -x "$bin/kubelet" ]; then build; fi
+  if [ ! -x "$bin/pause" ] || [ ! -d "$kubernetes" ]; then build; fi
 }
 
 install_packages() {
@@ -54,13 +53,13 @@ find_go() {
   local version
   [ ! -x "$bin/go" ] || return 0
   version=$(go version 2>/dev/null | grep -oE '[0-9]+\.[0-9]+' | head -n 1) || true
-  if printf '%s\n' "$go_minimum" "${version:-0}" | sort --version-sort --check=quiet; then return 0; fi
+  if is_at_least "${version:-0}" "$go_minimum"; then return 0; fi
   fetch_conda "$cache/go" go-nocgo "$go_version"
   ln -sf "$cache/go/bin/go" "$bin/go"
 }
 
 download_programs() {
-  local component folder
+  local folder
   if [ ! -x "$bin/helm" ]; then
     say 'fetching kubectl and Helm'
     folder=$(mktemp -d -p "$cache")
@@ -68,11 +67,9 @@ download_programs() {
     mv "$folder/kubectl" "$folder/helm" "$bin/"
     rm -r "$folder"
   fi
-  if [ ! -x "$bin/kubelet" ]; then
-    fetch_conda "$cache/conda" kubernetes-server "$kubernetes_version"
-    for component in kube-apiserver kube-controller-manager kube-scheduler kube-proxy kubelet; do
-      ln -sf "$cache/conda/bin/$component" "$bin/$component"
-    done
+  if [ ! -d "$kubernetes" ]; then
+    fetch_conda "$kubernetes.tmp" kubernetes-server "$kubernetes_version"
+    mv "$kubernetes.tmp" "$kubernetes"
   fi
 }
 

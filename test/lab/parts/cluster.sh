@@ -8,16 +8,19 @@ cluster_up() {
   local n
   build
   if [ -f "$kubeconfig" ] && is_api_server_ready; then
+    check_cluster_version
     say 'the cluster is already up'
     return 0
   fi
   cluster_down
   mkdir -p "$state"
+  echo "$kubernetes_version" >"$state/version"
   make_authority
   make_kubeconfig "$kubeconfig" admin
   network_up
   start_control_plane
   start_provisioner
+  if needs_mount_namespace; then share_volumes; fi
   python3 "$here/pause-image.py" "$state/pause.tar" "$pause_image" "$bin/pause"
   for n in $(seq "$node_count"); do
     mkdir -p "$state/node-$n"
@@ -28,11 +31,16 @@ cluster_up() {
   await_nodes
 }
 
+check_cluster_version() {
+  [ "${cluster_version:-$kubernetes_version}" = "$kubernetes_version" ] ||
+    die "the cluster runs Kubernetes $cluster_version, not $kubernetes_version. Remove it first with '$here/lab down'"
+}
+
 # It polls, because `kubectl wait` fails at once for a node that has not registered yet.
 await_nodes() {
   for _ in $(seq "$nodes_ready_seconds"); do
     if [ "$(kubectl get nodes --no-headers 2>/dev/null | grep -cw Ready)" = "$node_count" ]; then
-      say "$node_count nodes are ready"
+      say "$node_count nodes of Kubernetes $kubernetes_version are ready"
       return 0
     fi
     sleep 1

@@ -9,6 +9,11 @@ kubeconfig=$state/admin.kubeconfig
 cgroups=/sys/fs/cgroup
 node_program=$project/node_modules/.bin/node
 
+# A cluster keeps its version, because tests restart its nodes.
+cluster_version=$(cat "$state/version" 2>/dev/null) || true
+kubernetes_version=${LAB_KUBERNETES:-${cluster_version:-1.34.3}}
+kubernetes=$cache/kubernetes-$kubernetes_version
+
 debian_release=bookworm
 node_count=3
 host_ip=10.200.0.1 # The host on the nodes' bridge, with the API server and DNS.
@@ -22,6 +27,9 @@ die() {
   say "$*"
   exit 1
 }
+
+# is_at_least VERSION MINIMUM
+is_at_least() { printf '%s\n' "$2" "$1" | sort --version-sort --check=quiet; }
 
 node_ip() { echo "10.200.0.$((10 + $1))"; }
 node_pod_cidr() { echo "10.244.$1.0/24"; }

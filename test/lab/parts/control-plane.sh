@@ -10,11 +10,11 @@ start_control_plane() {
     --listen-peer-urls "$etcd_peer_url" --initial-advertise-peer-urls "$etcd_peer_url" \
     --initial-cluster "default=$etcd_peer_url"
   start_api_server
-  start kube-controller-manager "$bin/kube-controller-manager" --kubeconfig="$kubeconfig" --leader-elect=false \
+  start kube-controller-manager "$kubernetes/bin/kube-controller-manager" --kubeconfig="$kubeconfig" --leader-elect=false \
     --service-account-private-key-file="$pki/sa.key" --root-ca-file="$pki/ca.crt" --use-service-account-credentials \
     --cluster-signing-cert-file="$pki/ca.crt" --cluster-signing-key-file="$pki/ca.key" \
     --controllers='*,-nodeipam,-node-route-controller,-service-lb-controller'
-  start kube-scheduler "$bin/kube-scheduler" --kubeconfig="$kubeconfig" --leader-elect=false
+  start kube-scheduler "$kubernetes/bin/kube-scheduler" --kubeconfig="$kubeconfig" --leader-elect=false
   start_dns
 }
 
@@ -26,7 +26,7 @@ stop_control_plane() {
 is_api_server_ready() { kubectl get --raw=/readyz >/dev/null 2>&1; }
 
 start_api_server() {
-  start kube-apiserver "$bin/kube-apiserver" --etcd-servers="$etcd_url" \
+  start kube-apiserver "$kubernetes/bin/kube-apiserver" --etcd-servers="$etcd_url" \
     --secure-port=6443 --bind-address="$host_ip" --advertise-address="$host_ip" \
     --tls-cert-file="$pki/apiserver.crt" --tls-private-key-file="$pki/apiserver.key" --client-ca-file="$pki/ca.crt" \
     --service-account-key-file="$pki/sa.pub" --service-account-signing-key-file="$pki/sa.key" \

@@ -42,6 +42,7 @@ missing_needs() {
   [ "$EUID" -eq 0 ] || lacks 'root'
   missing_system /etc/os-release
   missing_programs
+  missing_version
   missing_control_groups "$cgroups"
   missing_kernel_features
   missing_space
@@ -63,6 +64,11 @@ missing_programs() {
     command -v "$program" >/dev/null || lacks "$program on PATH"
   done
   [ -x "$node_program" ] || lacks "the project's dependencies: run 'npm ci' in $project"
+}
+
+missing_version() {
+  [[ $kubernetes_version =~ ^1\.[0-9]+\.[0-9]+$ ]] ||
+    lacks "a full version in LAB_KUBERNETES, such as 1.29.4, instead of '$kubernetes_version'"
 }
 
 # missing_control_groups ROOT: the controllers that the kubelet and the faults of slow disks use.

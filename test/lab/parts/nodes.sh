@@ -7,6 +7,7 @@ change_node() {
   case $1 in
     kill) kill_node "$n" ;;
     start)
+      check_cluster_version
       connect_node "$n"
       add_routes
       start_node "$n"
@@ -25,9 +26,13 @@ change_node() {
 # node_images N ARGUMENT...: runs `ctr images` on that node.
 node_images() { ctr -a "$state/node-$1/containerd.sock" -n k8s.io images "${@:2}"; }
 
+# Before 1.30, a kubelet has no podLogsDir. It always uses /var/log/pods, and deletes the logs of other nodes' pods there.
+# Such a node's containerd and kubelet therefore share a mount namespace, in which that path is the node's own folder.
+needs_mount_namespace() { ! is_at_least "$kubernetes_version" 1.30; }
+
 start_node() {
   local n=$1 name=node-$1 folder=$state/node-$1
-  local enter=(nsenter --net="/run/netns/lab-node-$n" --)
+  local enter=(nsenter --net="/run/netns/lab-node-$n" --) new_mounts=() same_mounts=()
   mkdir -p "$folder/cni" "$folder/kubelet" "$folder/pods" /var/log/pods
   [ -f "$pki/$name.crt" ] || make_certificate "$name" "/O=system:nodes/CN=system:node:$name"
   make_kubeconfig "$folder/kubeconfig" "$name"
@@ -35,16 +40,21 @@ start_node() {
   configure_containerd "$n"
   configure_kubelet "$n"
 
-  start "containerd-$n" "${enter[@]}" containerd -c "$folder/containerd.toml"
+  if needs_mount_namespace; then
+    # shellcheck disable=SC2016 # The inner shell expands these.
+    new_mounts=(unshare --mount --propagation slave sh -c 'mount --bind "$0" /var/log/pods && exec "$@"' "$folder/pods")
+  fi
+  start "containerd-$n" "${enter[@]}" "${new_mounts[@]}" containerd -c "$folder/containerd.toml"
   for _ in $(seq 100); do
     if ctr -a "$folder/containerd.sock" version >/dev/null 2>&1; then break; fi
     sleep 0.1
   done
   node_images "$n" ls -q | grep -qF "$pause_image" || node_images "$n" import "$state/pause.tar" >/dev/null
-  start "kubelet-$n" "${enter[@]}" "$bin/kubelet" --config="$folder/kubelet.yaml" \
+  if needs_mount_namespace; then same_mounts=(nsenter --mount --target "$(<"$state/log/containerd-$n.pid")" --); fi
+  start "kubelet-$n" "${enter[@]}" "${same_mounts[@]}" "$kubernetes/bin/kubelet" --config="$folder/kubelet.yaml" \
     --kubeconfig="$folder/kubeconfig" --hostname-override="$name" --node-ip="$(node_ip "$n")" --root-dir="$folder/kubelet" \
     --node-labels="topology.kubernetes.io/zone=zone-$n"
-  start "kube-proxy-$n" "${enter[@]}" "$bin/kube-proxy" --kubeconfig="$kubeconfig" \
+  start "kube-proxy-$n" "${enter[@]}" "$kubernetes/bin/kube-proxy" --kubeconfig="$kubeconfig" \
     --hostname-override="$name" --proxy-mode=iptables --cluster-cidr="$pod_cidr" --conntrack-max-per-core=0 \
     --healthz-bind-address=127.0.0.1:10256
 }
@@ -111,16 +121,16 @@ authentication: {anonymous: {enabled: false}, webhook: {enabled: true}, x509: {c
 authorization: {mode: Webhook}
 cgroupDriver: cgroupfs
 cgroupRoot: /lab-$name
-failCgroupV1: false
 failSwapOn: false
 clusterDNS: [$host_ip]
 clusterDomain: cluster.local
 containerRuntimeEndpoint: unix://$folder/containerd.sock
 tlsCertFile: $pki/$name.crt
 tlsPrivateKeyFile: $pki/$name.key
-podLogsDir: $folder/pods
 resolvConf: $state/resolv.conf
 imageGCHighThresholdPercent: 100
 evictionHard: {memory.available: 100Mi}
 YAML
+  needs_mount_namespace || echo "podLogsDir: $folder/pods" >>"$folder/kubelet.yaml"
+  if is_at_least "$kubernetes_version" 1.31; then echo 'failCgroupV1: false' >>"$folder/kubelet.yaml"; fi
 }

@@ -12,6 +12,12 @@ YAML
   start volumes "$here/lab" volumes
 }
 
+# Faults mount other file systems over volumes. This lets nodes with their own mount namespace see those mounts.
+share_volumes() {
+  mkdir -p "$state/volumes"
+  mount --bind --make-shared "$state/volumes" "$state/volumes"
+}
+
 # Faults stop the API server, so a failed step is repeated in the next round.
 provide_volumes() {
   while sleep 0.5; do

@@ -126,6 +126,18 @@ describe('the lab', { skip: process.platform !== 'linux' && 'it runs only on Lin
     assert.equal(ask('missing_control_groups', `${root}/v1`), '');
   });
 
+  test('LAB_KUBERNETES takes a full version, and a node restarts only with that of its cluster', (t) => {
+    const { run, write } = machine(t);
+    const check = (LAB_KUBERNETES) => run(LAB, ['check'], { LAB_KUBERNETES }).stderr;
+    assert.match(check('1.29'), /a full version in LAB_KUBERNETES.*'1\.29'/);
+    assert.doesNotMatch(check('1.29.4'), /LAB_KUBERNETES/);
+    write('state/version', '1.29.4\n');
+    const script = 'here=test/lab; source $here/parts/common.sh; source $here/parts/cluster.sh';
+    const restart = (env) => run('bash', ['-c', `${script}; check_cluster_version; echo $kubernetes`], env);
+    assert.match(restart({}).stdout, /cache\/kubernetes-1\.29\.4\n$/);
+    assert.match(restart({ LAB_KUBERNETES: '1.34.3' }).stderr, /runs Kubernetes 1\.29\.4, not 1\.34\.3/);
+  });
+
   test('it needs Debian 12, and takes the mirror from apt', (t) => {
     const { root, write, ask } = machine(t);
     write('ubuntu', 'VERSION_CODENAME=noble\n');
