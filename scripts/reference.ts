@@ -33,20 +33,24 @@ function settingsTable(settings: Readonly<Record<string, Setting<unknown>>>, own
     const shown = fallback === null ? 'required' : fallback === '' ? '' : `\`${fallback}\``;
     return `| \`${variable}\` | ${fallback === ownHostName ? 'the host name' : shown} | ${cell(shortened(takes))} | ${cell(about)} |`;
   });
-  return ['| variable | default | takes | what it sets |', '| --- | --- | --- | --- |', ...rows].join('\n');
+  return [
+    '| variable | default | accepted values | description |',
+    '| --- | --- | --- | --- |',
+    ...rows,
+  ].join('\n');
 }
 
 export function renderConfiguration(): string {
   const ownHostName = loggerSettings.id.fallback ?? '';
   return `# Configuration
 
-The programs are configured by environment variables. With a wrong value, an unusable data directory or an occupied
-port, a program ends with exit code 78 and a message that names the variables. It warns about unknown variables \`DLOG_…\`.
-Files with tokens, certificates and keys are read again when they change.
+You configure the logger and the producer with environment variables. If a value is invalid, the data directory is unusable or a port is
+in use, the program exits with code 78 and a message that names the variables. It warns about any unknown variable \`DLOG_…\`.
+Files with tokens, certificates and keys are reloaded when they change.
 
 A size in bytes may have a unit: \`k\`, \`M\`, \`G\` or \`T\` for powers of 1000, \`Ki\`, \`Mi\`, \`Gi\` or \`Ti\` for powers of 1024, each
 with or without \`B\`. A time in milliseconds may have the units \`ms\`, \`s\`, \`m\`, \`h\` and \`d\`. Examples: \`6Gi\`, \`1.5GB\`, \`7d\`,
-\`1h30m\`. The chart's values, [declared topics](../how-to/topics.md#declare-topics) and \`dlog topics --set\` take the same.
+\`1h30m\`. The chart's values, [declared topics](../how-to/topics.md#declare-topics) and \`dlog topics --set\` accept the same units.
 
 This page is generated from the code (\`npm run docs\`).
 
@@ -90,7 +94,7 @@ function metricsTable(registry: Registry): string {
 export function renderMetrics(): string {
   return `# Metrics
 
-Loggers and producer serve these at \`GET /metrics\`, together with the usual \`process_*\` and \`nodejs_*\`.
+The loggers and the producer serve these Prometheus metrics at \`GET /metrics\`, together with the standard \`process_*\` and \`nodejs_*\` metrics.
 [Monitor](../how-to/monitor.md) explains how to collect them. This page is generated from the code (\`npm run docs\`).
 
 ## logger

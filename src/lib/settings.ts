@@ -90,7 +90,13 @@ export const file = (variable: string, about: string): Setting<string> =>
 
 /** Without an address Node listens on all, of IPv6 and IPv4. */
 export const listenHost = (variable: string, about: string): Setting<string> =>
-  text(variable, '', `${about}; empty: all, of IPv6 and IPv4`, /^\S*$/, 'an address, or nothing');
+  text(
+    variable,
+    '',
+    `${about}. If empty, all IPv6 and IPv4 addresses are used`,
+    /^\S*$/,
+    'an address, or nothing',
+  );
 
 /** Texts that match `pattern`, separated by commas. */
 export const list = (
@@ -205,7 +211,7 @@ export const hostPort = (variable: string, fallback: string | null, about: strin
 export const advertised = (variable: string, about: string): Setting<string> => ({
   variable,
   fallback: '',
-  about: `${about}; {ordinal} is replaced by the number at the end of DLOG_ID`,
+  about: `${about}. {ordinal} is replaced by the number at the end of DLOG_ID`,
   takes: 'host:port or nothing',
   parse: (value) => (value === '' || isAddress(value.replaceAll('{ordinal}', '0')) ? value : refuse()),
 });
