@@ -44,6 +44,8 @@ export class ClientSocket implements Holder {
   /** When a table last showed that the client had taken something. */
   takenMs = performance.now();
   closedMs = Number.POSITIVE_INFINITY;
+  /** When a table last showed more than `allowedBytes`. */
+  laggedMs = Number.NEGATIVE_INFINITY;
   readonly #socket: Socket;
   readonly #owner: ClientOwner;
   readonly #onEvicted: ((stall: Stall) => void) | undefined;
@@ -81,6 +83,11 @@ export class ClientSocket implements Holder {
     return this.queues.unsentBytes > BACKLOG_MIN_BYTES ? this.#takenBytes : null;
   }
 
+  /** The backlog of a client that keeps up. */
+  get allowedBytes(): number {
+    return Math.max(BACKLOG_MIN_BYTES, this.recentBytes);
+  }
+
   get isLingering(): boolean {
     return this.#state === 'lingering';
   }
@@ -104,6 +111,7 @@ export class ClientSocket implements Holder {
     const newBytes = (takenBytes - this.#takenBytes) / Math.max(1, periods);
     this.recentBytes = this.recentBytes * Math.max(0, 1 - periods) + newBytes;
     if (takenBytes > this.#takenBytes) this.takenMs = nowMs;
+    if (queues.unsentBytes > this.allowedBytes) this.laggedMs = nowMs;
     this.#takenBytes = takenBytes;
     this.#measuredMs = nowMs;
     this.queues = queues;

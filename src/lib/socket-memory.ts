@@ -2,7 +2,7 @@
 // buffers of a TCP socket, and each grows to megabytes. The buffers get the room that the process itself leaves:
 //
 //   - Writes to clients are counted before the kernel gets them, because buffers fill faster than a poll would notice.
-//   - Above half of the room, a client gets only as much as it has recently taken. Without room, large writes wait.
+//   - Above half of the room, a client that lags gets only as much as it has recently taken. Without room, large writes wait.
 //   - When the room is nearly full, stalled readers are disconnected, by the rule of arbiter.ts.
 //   - When the container is about to exceed its limit, the clients with the largest buffers are disconnected, senders included.
 //
@@ -21,12 +21,17 @@ const ROOM_PART = 0.7;
 const EXHAUSTED_PART = 0.92;
 /** Writes may fill this part of the room before they cause a measurement. */
 const UNMEASURED_PART = 3 / 4;
+/** Stalled readers must leave this part of the room while others wait for it. */
+const WANTED_PART = 1 / 4;
 /** Clients that keep reading always have this much, however large the process and the other buffers are. */
 const RESERVE_BYTES = 12 * MiB;
 /** Acknowledgements and answers to probes do not wait for room. */
 const SMALL_WRITE_BYTES = 4096;
 /** The tables show only the payload. A received packet of 1,500 bytes takes a buffer of 2 KiB and its metadata. */
 const UNREAD_FACTOR = 1.5;
+
+/** A client counts as lagging for this long after a table has shown it behind. */
+const LAGGING_MS = 30_000;
 
 const IDLE_POLL_MS = 1000;
 const FAST_POLL_MS = 10;
@@ -67,16 +72,22 @@ export class SocketMemory implements Disposable {
   readonly #written = new Set<ClientSocket>();
   readonly #waiting = new Set<ClientSocket>();
   readonly #lingering = new Set<ClientSocket>();
-  /** As of the last measurement: an upper bound of all buffers, the sum of the tables if they were read, and the size of the process. */
+  /** As of the last measurement: an upper bound of all buffers, the sum of the tables if they were read, and the machine's total. */
   #boundBytes = 0;
   #heldBytes = 0;
+  #measuredMachineBytes = 0;
+  /** As of the last poll. */
   #residentBytes = 0;
+  #machineBytes = 0;
+  /** Whether a client that does not lag has found no room since the last poll. */
+  #lacksRoom = false;
   /** The sum of the clients' `addedBytes`. */
   #addedBytes = 0;
   /** The part of `#heldBytes` that does not come from recent writes. Holding writes back cannot shrink it. */
   #restingBytes = 0;
   #pauseMs = FAST_POLL_MS;
   #measuredMs = Number.NEGATIVE_INFINITY;
+  #polledMs = Number.NEGATIVE_INFINITY;
   #tablesMs = Number.NEGATIVE_INFINITY;
   #timer: NodeJS.Timeout | undefined;
   #dueMs = Number.POSITIVE_INFINITY;
@@ -166,19 +177,22 @@ export class SocketMemory implements Disposable {
     return true;
   }
 
-  #fits({ queues, addedBytes, recentBytes }: ClientSocket, sizeBytes: number): boolean {
+  #fits(client: ClientSocket, sizeBytes: number): boolean {
+    const backlogBytes = client.queues.unsentBytes + client.addedBytes;
+    const keepsUp = backlogBytes <= client.allowedBytes;
+    if (keepsUp && sizeBytes <= SMALL_WRITE_BYTES && backlogBytes < SMALL_BYTES) return true;
+    if (!keepsUp && this.#tablesMs - client.laggedMs < LAGGING_MS) return false;
     const totalBytes = this.#boundBytes + this.#addedBytes;
-    const hasRoom = totalBytes < Math.max(this.#roomBytes, this.#restingBytes + RESERVE_BYTES);
-    const backlogBytes = queues.unsentBytes + addedBytes;
-    const isSmall = sizeBytes <= SMALL_WRITE_BYTES && backlogBytes < SMALL_BYTES;
-    return backlogBytes <= Math.max(BACKLOG_MIN_BYTES, recentBytes) && (hasRoom || isSmall);
+    if (totalBytes < this.#roomBytes) return true;
+    this.#lacksRoom = true;
+    return keepsUp && totalBytes < this.#restingBytes + RESERVE_BYTES;
   }
 
   readonly #pollSoon = (): void => this.#pollWithin(this.#pauseMs);
 
-  /** Counts from the last measurement. */
+  /** Counts from the last poll. */
   #pollWithin(ms: number): void {
-    const dueMs = this.#measuredMs + ms;
+    const dueMs = this.#polledMs + ms;
     if (dueMs >= this.#dueMs) return;
     this.#dueMs = dueMs;
     clearTimeout(this.#timer);
@@ -186,19 +200,44 @@ export class SocketMemory implements Disposable {
   }
 
   #poll(): void {
+    const beforeBytes = this.#machineBytes;
+    const isSteady = this.#isSteady();
+    if (!isSteady) this.#measure();
     this.#dueMs = Number.POSITIVE_INFINITY;
-    const beforeBytes = this.#boundBytes;
-    this.#measure();
-    this.#endLingering();
-    this.#makeRoom();
-    this.#releaseWrites();
-    if (this.#boundBytes - beforeBytes >= GROWTH_BYTES) this.#pollSoon();
+    this.#polledMs = performance.now();
+    if (!isSteady) {
+      this.#endLingering();
+      this.#makeRoom();
+      this.#releaseWrites();
+    }
+    if (this.#machineBytes - beforeBytes >= GROWTH_BYTES) this.#pollSoon();
     const isIdle = this.#heldBytes < RESERVE_BYTES && this.#waiting.size === 0;
     this.#pollWithin(isIdle ? IDLE_POLL_MS : POLL_MS);
   }
 
+  /** True if the last tables are recent, the buffers still fit, and only stalled readers wait. That can last for hours. */
+  #isSteady(): boolean {
+    const nowMs = performance.now();
+    if (nowMs - this.#tablesMs >= IDLE_POLL_MS || this.#lingering.size >= LINGERING_MAX / 4) return false;
+    for (const { movedBytes, takenMs } of this.#waiting)
+      if (movedBytes === null || nowMs - takenMs < STALL_MS) return false;
+    if (!this.#readSizes()) return false;
+    const grownBytes = Math.max(this.#addedBytes, this.#machineBytes - this.#measuredMachineBytes);
+    return this.#boundBytes + grownBytes < this.#roomBytes - RESERVE_BYTES;
+  }
+
+  /** False if no file descriptor is free. */
+  #readSizes(): boolean {
+    try {
+      this.#residentBytes = this.#options.residentBytes();
+      this.#machineBytes = this.#options.kernel.machineBytes();
+      return true;
+    } catch {
+      return false;
+    }
+  }
+
   #measure(): void {
-    const { kernel, residentBytes } = this.#options;
     const startMs = performance.now();
     this.#measuredMs = startMs;
     for (const client of this.#written) {
@@ -210,8 +249,8 @@ export class SocketMemory implements Disposable {
     const hadTables = this.#heldBytes > 0;
     this.#heldBytes = 0;
     try {
-      this.#residentBytes = residentBytes();
-      this.#boundBytes = kernel.machineBytes();
+      this.#boundBytes = this.#readSizes() ? this.#machineBytes : 0;
+      this.#measuredMachineBytes = this.#machineBytes;
       const isLingeringDue = this.#lingering.size >= LINGERING_MAX / 4 || startMs - this.#tablesMs >= POLL_MS;
       if (this.#boundBytes >= this.#roomBytes / 2 || (this.#lingering.size > 0 && isLingeringDue))
         this.#readTables(startMs);
@@ -260,8 +299,10 @@ export class SocketMemory implements Disposable {
   }
 
   #makeRoom(): void {
+    const freeBytes = Math.max(RESERVE_BYTES, this.#lacksRoom ? WANTED_PART * this.#roomBytes : 0);
+    this.#lacksRoom = false;
     // Each stalled reader helps, even if all together do not free enough.
-    this.#arbiter.take(() => Number(this.#heldBytes > this.#roomBytes - RESERVE_BYTES));
+    this.#arbiter.take(() => Number(this.#heldBytes > this.#roomBytes - freeBytes));
     const { limitBytes, arbiters } = this.#options;
     const maxBytes = Math.max(3 * RESERVE_BYTES, EXHAUSTED_PART * limitBytes - this.#residentBytes);
     if (this.#heldBytes <= maxBytes) return;
