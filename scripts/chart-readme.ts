@@ -25,7 +25,7 @@ export function renderChartReadme({ chart, values, schema, examples }: ChartText
   const rows = [...examples].map(([file, text]) => `| [${file}](ci/${file}) | ${opening(file, text)} |`);
   return `# ${name}
 
-${description}. Chart ${version}, of ${name} ${appVersion}; needs Kubernetes ${kubeVersion.replace('-0', '')} and Helm 3.14 or later.
+${description}. This is chart version ${version}, which installs ${name} ${appVersion}. It needs Kubernetes ${kubeVersion.replace('-0', '')} and Helm 3.14 or later.
 
 \`\`\`sh
 helm install demo charts/${name}
@@ -33,31 +33,31 @@ helm test demo --logs
 kubectl get pods --label-columns distributed-logger/role
 \`\`\`
 
-The chart installs a StatefulSet of loggers, a Service that routes to their leader and one that routes to all of them, three Consul
-servers (or uses yours), and an example producer. Each logger keeps the whole log on its own volume. \`helm uninstall\` leaves the
-volumes; [the guide](../../docs/how-to/install.md#uninstall) says how to delete them.
+The chart installs a StatefulSet of loggers, a Service that routes to the leader, a Service that routes to all loggers, three Consul
+servers and an example producer. You can use an existing Consul instead. Each logger keeps the whole log on its own volume. \`helm uninstall\` does not delete the
+volumes, and [the installation guide](../../docs/how-to/install.md#uninstall) says how to delete them.
 
 | to | read |
 | --- | --- |
-| install it for the first time | [install](../../docs/how-to/install.md) |
+| install the chart for the first time | [install](../../docs/how-to/install.md) |
 | turn on TLS, tokens, access control and NetworkPolicies (\`--values values-secure.yaml\`) | [secure](../../docs/how-to/secure.md) |
 | collect metrics and get alerts (\`monitoring.enabled\`, \`monitoring.rules.enabled\`) | [monitor](../../docs/how-to/monitor.md) |
 | delete old records | [retention](../../docs/how-to/retention.md) |
 | change volumes or the number of loggers | [resize](../../docs/how-to/install.md#resize) |
 | upgrade | [upgrade](../../docs/how-to/upgrade.md) |
-| set what has no value (\`logger.extraEnv\`, \`producer.extraEnv\`) | [configuration](../../docs/reference/configuration.md) |
+| set an environment variable that has no chart value (\`logger.extraEnv\`, \`producer.extraEnv\`) | [configuration](../../docs/reference/configuration.md) |
 
 ## Examples
 
-\`helm install --values\` accepts these files. Create the Secrets that they name first. A test renders and validates each file.
+You can pass these example files to \`helm install --values\`. If a file refers to Secrets, create them first. A test renders and validates each file.
 
-| values | for |
+| values file | purpose |
 | --- | --- |
 ${rows.join('\n')}
 
 ## Values
 
-Set them with \`--set NAME=VALUE\` or \`--values FILE\`. Unknown names are rejected. The tables are made from \`values.yaml\` and
+Set values with \`--set NAME=VALUE\` or \`--values FILE\`. The chart rejects unknown names. The tables below are generated from \`values.yaml\` and
 \`values.schema.json\` (\`npm run render\`).
 
 ${valueTables(chartValues(values, schema), '###')}

@@ -7,25 +7,25 @@ import { ERRORS } from '../src/errors.ts';
 /** Details that are too long for the help. */
 const MORE: Readonly<Record<string, string>> = {
   produce: 'The command stops at the first record that is rejected.',
-  logs: `It takes \`rs/NAME\` too, but no Service. \`--previous\` needs the chart's collector, and covers 25 containers.
-\`--tail\` takes up to 100,000 lines. \`-l\` sees the labels that a pod had when it wrote the line, and none with an empty value.
-New lines are printed as they arrive, so those of different nodes may be seconds out of order.
-For \`kubectl dlog\`, install the package globally: it has the program \`kubectl-dlog\`. On Windows, write \`kubectl dlog logs\`.
+  logs: `The command also accepts \`rs/NAME\`, but not a Service. \`--previous\` needs the chart's collector, and covers up to 25 containers.
+\`--tail\` accepts up to 100,000 lines. \`-l\` matches the labels that a pod had when it wrote the line, and does not see labels with an empty value.
+New lines are printed as they arrive, so lines from different nodes may be a few seconds out of order.
+To use \`kubectl dlog\`, install the package globally, which also installs the plugin \`kubectl-dlog\`. On Windows, write \`kubectl dlog logs\`.
 
-| subject | rule |
+| subject | behaviour |
 | --- | --- |
-| \`--tail N\` | counts the programs' lines. The Events since the first of them are shown too: the newest N, or 20 if N is less |
-| repeated Events | are one row that ends with \`(12 times)\`, until their container prints a line. \`-f\` shows a repeat every five minutes. \`--json\` has every Event, except with \`--tail\`, where a row has \`repeats\` |
-| \`--plain\` | omits Events, so \`jq\` gets only what the programs wrote |
-| a query for Events | with \`stream:event\`, \`exit_code\`, \`restart_count\` or \`_cause\`, Events are counted and printed like lines. \`--plain\` also prints them for \`reason\` and \`object\`, unless a program's line matches too |
-| no kubeconfig | dlog uses the logger on this machine, such as that of \`npm start\`, unless a flag asks for Kubernetes |
-| a bare name | selects the pod or workload with exactly that name. A hint names the other pods that contain it |
-| \`-i\`, \`-e\`, \`-E\`, \`--exclude-pod\` | take RE2 expressions, as in stern. dlog applies \`-i\` and \`-e\` itself, to a line or a whole stack trace, so a query is faster |
-| flags without effect | \`-t\`, \`--timestamps\`, \`--prefix\`, \`--all-containers\`, \`--all-pods\`, \`--init-containers\`, \`--ephemeral-containers\`, \`--ignore-errors\`, \`--max-log-requests\` and \`--no-follow\`. Spellings such as \`-l=app=web\` and \`--prefix=true\` work |
-| a progress bar | shows its last state. \`--json\`, and \`--plain\` in a pipe, keep all its states |
-| a slow authorizer | dlog waits for [undecided namespaces](search.md#missing-topics) for half of \`--timeout\`, and then says that the output is incomplete |
-| a node's clock that steps back | puts later lines before earlier ones. \`dlog search --oldest-first\` has the stored order |`,
-  bench: `Latency includes the wait behind the other \`--in-flight\` records.`,
+| \`--tail N\` | N counts only the lines that containers printed. Kubernetes Events since the first of those lines are shown too, limited to the newest N, or to 20 if N is less than 20. |
+| repeated Events | Repeats of an Event are shown as one row that ends with a count such as \`(12 times)\`, until the container prints a line. With \`-f\`, a repeat is shown every five minutes. \`--json\` prints every Event, except with \`--tail\`, where a row has the field \`repeats\`. |
+| \`--plain\` | Events are omitted, so a tool such as \`jq\` receives only what the containers printed. |
+| a query for Events | If the query uses \`stream:event\`, \`exit_code\`, \`restart_count\` or \`_cause\`, Events are counted and printed like log lines. \`--plain\` also prints Events for a query on \`reason\` or \`object\`, unless a container's line matches too. |
+| no kubeconfig | dlog connects to a logger on this machine, such as one started by \`npm start\`, unless a flag asks for Kubernetes. |
+| a name without a kind | The name selects the pod or workload with exactly that name. A hint lists other pods whose names contain it. |
+| \`-i\`, \`-e\`, \`-E\`, \`--exclude-pod\` | These flags take RE2 regular expressions, as in stern. dlog applies \`-i\` and \`-e\` on the client, to each line or whole stack trace, so a query is faster than these flags. |
+| flags that are accepted but have no effect | These are \`-t\`, \`--timestamps\`, \`--prefix\`, \`--all-containers\`, \`--all-pods\`, \`--init-containers\`, \`--ephemeral-containers\`, \`--ignore-errors\`, \`--max-log-requests\` and \`--no-follow\`. Spellings such as \`-l=app=web\` and \`--prefix=true\` are accepted too. |
+| a progress bar in a log line | dlog shows only the last state of the bar. All states are kept with \`--json\`, and with \`--plain\` when the output is a pipe. |
+| a slow Kubernetes authorizer | dlog waits up to half of \`--timeout\` for [namespaces whose access check is pending](search.md#missing-topics), and then reports that the output is incomplete. |
+| a node's clock is set back | Later lines can appear before earlier lines. \`dlog search --oldest-first\` shows the lines in the order in which they were stored. |`,
+  bench: `The latency of a record includes the time that it waits behind the other \`--in-flight\` records.`,
 };
 
 function helpOf(command: Parent): string {
@@ -61,8 +61,8 @@ export function renderCli(): string {
   const dlog = defineCommands();
   return `# dlog, the command line
 
-Run \`dlog COMMAND\` once it is [installed](start.md#install), or \`kubectl exec POD -- dlog COMMAND\` in a pod. In this
-repository, \`npx dlog COMMAND\` works too; elsewhere npx would fetch another package of that name. This page is generated from the code (\`npm run docs\`).
+After you [install dlog](start.md#install), run it as \`dlog COMMAND\`. You can also run it in a logger pod with \`kubectl exec POD -- dlog COMMAND\`. Inside this
+repository, \`npx dlog COMMAND\` works too, but anywhere else npx would download an unrelated package with the same name. This page is generated from the code by \`npm run docs\`.
 
 \`\`\`sh
 dlog status                    # a logger on this machine, such as those of npm start
@@ -72,26 +72,28 @@ dlog tail --follow --kube      # the log in your current Kubernetes context
 \`\`\`
 ${helpOf(dlog)}\`\`\`
 
-Options may stand before or after the command.
+Options can come before or after the command.
 
-Searches, counts and statistics go on for as long as they advance, with a progress bar on a terminal. \`--timeout\` limits the wait for each answer, also while the logger has too many long searches. If you give none, a count waits 5 s longer than the default.
-If you give it, it also limits a whole count or statistic: \`dlog\` then prints the numbers so far, and exits with 69. In \`dlog mcp\` and \`dlog trouble\` it always does.
-With a \`--timeout\` below 150 s, the bar of a count appears only after its first request.
+Searches, counts and statistics keep running as long as they make progress, and show a progress bar on a terminal. \`--timeout\` limits how long dlog waits for each response,
+including the time that it waits because the logger is running too many long searches. Without \`--timeout\`, a count waits 5 s longer than the default timeout.
+
+If you set \`--timeout\`, it also limits the total time of a count or statistic. When that time is up, \`dlog\` prints the partial result and exits with code 69. In \`dlog mcp\` and \`dlog trouble\`,
+the timeout always limits the total time. With a \`--timeout\` below 150 s, the progress bar of a count appears only after its first request has finished.
 
 ## How dlog finds the loggers
 
-**By URL** (\`--url\`, or \`$DLOG_URL\` with URLs separated by commas): name the leader Service or any loggers. This machine
-must also be able to reach the leader's own URL (\`DLOG_API_URL\`), to which the others redirect.
+**By URL** (\`--url\`, or \`$DLOG_URL\` with a comma-separated list): give the URL of the leader Service or of any loggers. Followers redirect to the leader's own URL (\`DLOG_API_URL\`),
+so your machine must be able to reach that URL too.
 
-**Through Consul** (\`--consul URL\`, \`--cluster NAME\`): dlog reads there who leads.
+**Through Consul** (\`--consul URL\`, \`--cluster NAME\`): dlog looks up the current leader in Consul.
 
-**On Kubernetes** (\`--kube\`): dlog uses your kubeconfig and HTTP proxy as kubectl does, and connects through port-forwards
-to the pods. With TLS, use \`--ca-file\` for the certificate authority. It looks in the namespace of \`-n\` or of your context. If a
-search's \`-n\` or the context has no loggers, it takes the release with \`api.kubernetesAccess\`, whose ClusterRole every user can see and no
-tenant can create. \`dlog logs\` looks there first. \`--release NAMESPACE/NAME\` names any other release.
+**On Kubernetes** (\`--kube\`): dlog uses your kubeconfig and HTTP proxy in the same way as kubectl, and connects to the pods through port forwarding.
+If the loggers use TLS, pass the certificate authority with \`--ca-file\`. dlog looks for loggers in the namespace given by \`-n\`, or in the namespace of your context. If there are no loggers in
+the context's namespace, or in the namespace given to a search with \`-n\`, dlog uses the Helm release that has \`api.kubernetesAccess\` enabled. It finds that release by its ClusterRole, which every user can see and no
+tenant can create. \`dlog logs\` tries that release first. To use any other release, pass \`--release NAMESPACE/NAME\`.
 
-A credential plugin may prompt, and must end within \`--timeout\`. Of a user's entry, \`tokenFile\` and \`as-groups\` are not read.
-You need these permissions in the loggers' namespace, which the Role \`distributed-logger-connect\` has:
+A kubeconfig credential plugin may prompt you, but must finish within \`--timeout\`. dlog ignores the fields \`tokenFile\` and \`as-groups\` of a kubeconfig user.
+You need these permissions in the loggers' namespace, and the Role \`distributed-logger-connect\` grants them:
 
 \`\`\`yaml
 rules:
@@ -101,28 +103,28 @@ rules:
 
 ### Tokens
 
-Prefer \`--token-file\` or \`$DLOG_TOKEN\`: \`--token\` is visible in the process list. \`bench\` and \`load\` need the
+Prefer \`--token-file\` or \`$DLOG_TOKEN\`, because \`--token\` is visible in the process list. The commands \`bench\` and \`load\` need the
 [roles](api.md#access) \`produce\` and \`read\`.
 
-Where [Kubernetes decides](api.md#access), \`--kube\` sends your kubeconfig's token, but only to a release that has its ClusterRole. Otherwise,
-as with a certificate, an impersonation, or a token that only a proxy such as Rancher knows, it requests a token of the release's ServiceAccount for administrators.
+If the loggers use [Kubernetes for access control](api.md#access), \`--kube\` sends the token from your kubeconfig, but only to a release that has its ClusterRole. When dlog cannot use your token,
+it requests a token for the release's administrator ServiceAccount. This happens, for example, if you use a client certificate, impersonation, or a token that only a proxy such as Rancher accepts.
 
 ### In a pod
 
-\`kubectl exec POD -- dlog COMMAND\` needs no options, even with TLS and tokens: dlog reads the container's variables.
+\`kubectl exec POD -- dlog COMMAND\` needs no options, even with TLS and tokens, because dlog reads the container's environment variables.
 
-dlog shares the pod's memory limit with the logger. Run \`dlog verify\` on long histories elsewhere.
+In a pod, dlog shares the memory limit with the logger. To check a long history with \`dlog verify\`, run the command somewhere else.
 
 ## Commands
 
-\`dlog help COMMAND\` shows the same texts. \`dlog completion\` prints
-a script for bash, zsh or fish.
+\`dlog help COMMAND\` shows the same help text as this page. \`dlog completion\` prints
+a shell completion script for bash, zsh or fish.
 
 ${commandsOf(dlog).map(section).join('\n')}
 ## Output
 
-Records are printed one a line: on a terminal without control characters, into a file or a pipe as unchanged bytes. Messages
-go to stderr. With \`--json\`, each line is one object:
+dlog prints one record per line. On a terminal it removes control characters, and to a file or a pipe it writes the bytes unchanged. Its own messages
+go to stderr. With \`--json\`, each line of output is one JSON object:
 
 | command | object |
 | --- | --- |
@@ -132,20 +134,20 @@ go to stderr. With \`--json\`, each line is one object:
 | \`version\` | \`{"dlog", "loggers"}\`; a logger has \`id\` and \`version\` |
 | \`members\`, \`members add\`, \`members remove\` | \`{"wanted", "members"}\`, see [Members](api.md#members) |
 | \`topics\`, \`groups\` | \`{"topics"}\` and \`{"groups"}\`, as in the [API](api.md#topics) |
-| \`topics create\` | \`{"topics"}\`, those that were named |
+| \`topics create\` | \`{"topics"}\`, with the topics that you named |
 | \`topics describe\`, \`topics alter\`, \`groups describe\`, \`groups reset\` | the topic or the group, as in the [API](api.md#topics) |
 | \`topics trim\` | \`{"topic", "partition", "first"}\` |
-| \`topics delete\`, \`groups delete\` | \`{"deleted", "declared"?}\` for each; a declared topic comes back |
+| \`topics delete\`, \`groups delete\` | \`{"deleted", "declared"?}\` for each topic or group. A topic that is declared in the configuration is created again |
 | \`kafka check\` | \`{"topic", "leader", "security", "nodes"}\`; a node has \`node\`, \`address\` and \`problem\`, which is null if clients can use it |
 | \`kafka forward\` | \`{"address"}\`, once it listens |
 | \`backup\` | \`{"url", "timestamp"}\` |
 | \`raise-format\` | \`{"level"}\` |
-| \`transfer\`, \`give-up\`, \`rebuild\` | \`{"epoch", "leader"}\`, once the new leader leads |
+| \`transfer\`, \`give-up\`, \`rebuild\` | \`{"epoch", "leader"}\`, once the new leader has taken over |
 | \`produce\` | \`{"offset", "count", "epoch"}\` for each acknowledged record |
 | \`tail\` | rows as in the API: \`{"offset", "timestamp", "epoch", "key"?, "value", "headers"?}\` |
 | \`search\`, \`logs\` | [rows](search.md#rows) as in the API |
 | \`bench\` | \`{"records", "recordBytes", "producers", "ratePerSecond", "inFlight", "seconds", "recordsPerSecond", "bytesPerSecond", "latencyMs": {"min", "mean", "p50", "p90", "p99", "p999", "max"}, "offsets": {"first", "last"}, "epochs": {"first", "last"}, "retries", "check": {"records", "lost", "repeated", "misplaced"}}\` |
-| \`load\` | the history, unless \`--history\` names a file; then only its last line, the summary |
+| \`load\` | the history, unless \`--history\` names a file. In that case, only the last line of the history, which is the summary |
 | \`verify\` | \`{"verdict", "anomalies", "counts", "summary", "notes"}\`, see [verify.md](verify.md#the-report) |
 | \`restore\` | \`{"directory", "formerUid", "uid"}\`; with \`--from\`, \`{"directory", "backup", "time"}\` |
 | \`bucket list\` | \`{"time", "cluster", "records", "topics", "origin", "url"}\` for each backup |
@@ -154,19 +156,19 @@ go to stderr. With \`--json\`, each line is one object:
 
 ## Commands that cannot be undone
 
-They check first, and then name the cluster and their effects on stderr. They ask if stdin and stderr are a terminal, unless \`--yes\` is given.
-With \`--json\`, the effects are shown only before a question. For \`erase\` and \`topics trim\`, see [the runbook](../how-to/runbooks/leaked-secret.md).
+These commands first check their arguments, and then print the name of the cluster and what they are about to do on stderr. If stdin and stderr are a terminal, they ask for confirmation unless you pass \`--yes\`.
+With \`--json\`, they describe their effects only when they ask for confirmation. For \`erase\` and \`topics trim\`, see [the runbook for a leaked secret](../how-to/runbooks/leaked-secret.md).
 
-| command | with a wrong name | a second time |
+| command | result with a wrong argument | result when run a second time |
 | --- | --- | --- |
 | \`topics delete\` | \`unknown-topic\`, and none of the topics is deleted | \`unknown-topic\` |
 | \`groups delete\` | \`no-such-group\` | \`no-such-group\` |
-| \`members remove\` | says that it is no member, removes the others, and exits with 0 | the same |
+| \`members remove\` | reports that the logger is not a member, removes the other named loggers, and exits with 0 | the same |
 | \`give-up\` | \`not-in-doubt\` | \`leader-present\` |
 | \`rebuild\` | \`no-such-member\` | \`leader-present\` |
 | \`raise-format\` | \`version-too-old\` for an unknown level | changes nothing |
-| \`restore\` | fails unless it is the data directory of a stopped logger | gives another uid |
-| \`restore --from\` | fails for a wrong URL, and creates no directory | asks only if the source differs |
+| \`restore\` | fails unless the path is the data directory of a stopped logger | gives the directory another new uid |
+| \`restore --from\` | fails for a wrong URL, and creates no directory | asks for confirmation only if the source is different |
 | \`bucket export --take-over\` | fails if there is no such backup or table | changes nothing |
 
 ## Exit codes
@@ -175,7 +177,7 @@ With \`--json\`, the effects are shown only before a question. For \`erase\` and
 | --- | --- | --- |
 ${exitRows}
 
-If \`dlog produce\` exits with ${EXIT_CODES.unknown.number} or ${EXIT_CODES.interrupted.number}, records without acknowledgement may be stored as well: each once, and in order.
+If \`dlog produce\` exits with ${EXIT_CODES.unknown.number} or ${EXIT_CODES.interrupted.number}, records that were not acknowledged may have been stored too. Any such records are stored once and in order.
 
 ## Errors
 
@@ -187,8 +189,8 @@ dlog: unknown command 'stauts'
 hint: Did you mean status? Or see dlog --help
 \`\`\`
 
-With \`--json\`, stderr is one object: \`{"error": {"code", "message", "hint", "outcome", "exitCode"}}\`. \`outcome\` is
-\`refused\`, \`unknown\` or \`none\`, or null for a command that writes nothing. \`code\` is stable: one of [those of the
-loggers](errors.md), or ${ownCodes}.
+With \`--json\`, the error on stderr is one JSON object: \`{"error": {"code", "message", "hint", "outcome", "exitCode"}}\`. \`outcome\` is
+\`refused\`, \`unknown\` or \`none\`, or null for a command that writes nothing. \`code\` is stable across versions. It is either [an error code of the
+loggers](errors.md) or one of dlog's own codes: ${ownCodes}.
 `;
 }

@@ -37,31 +37,34 @@ export const defineFlags = (): Command =>
   new Command('npm start')
     .usage('-- [flags]\n       dlog start [flags]')
     .description(
-      `Runs Consul, loggers and a producer as processes on this machine, and shows what they do.
+      `Runs Consul, loggers and a producer as processes on this machine, and shows their activity.
 
-Keys: k kills the leader, t transfers leadership, p freezes or resumes the leader, q quits,
-? shows the keys.`,
+While it runs, press k to kill the leader, t to transfer leadership, p to freeze or resume the
+leader, q to quit, or ? to list these keys.`,
     )
     .configureHelp({ helpWidth: HELP_COLUMNS })
     .option('--nodes <n>', 'number of loggers, 1 to 7', wholeNumber(1, MAX_NODES), 3)
     .option(
       '--base-port <port>',
-      "API port of the first logger, or 0 for free ports. The other loggers use the following ports. Added to it: 100 for the producer's probes, 419 for Consul (8500), 1000 for replication, 1011 for Kafka's protocol (9092)",
+      "API port of the first logger, or 0 for free ports. The other loggers use the following ports. Other ports are offsets from this port: +100 for the producer's probes, +419 for Consul (8500), +1000 for replication and +1011 for Kafka clients (9092)",
       wholeNumber(0, MAX_BASE_PORT),
       8081,
     )
-    .option('--rate <n>', 'messages per second, or 0 for no producer', rateOf, 1)
+    .option('--rate <n>', 'messages that the producer sends per second, or 0 for no producer', rateOf, 1)
     .addOption(
       new Option('--data <dir>', "keep the logs and Consul's data in this directory")
         .argParser(notEmpty)
-        .default(null, 'a temporary one'),
+        .default(null, 'a temporary directory'),
     )
     .addOption(
-      new Option('--consul <urls>', 'use a running Consul, such as http://127.0.0.1:8500; separate by commas')
+      new Option(
+        '--consul <urls>',
+        'use a running Consul at these comma-separated URLs, such as http://127.0.0.1:8500',
+      )
         .argParser((text) => text.split(',').map((url) => consulUrlOf(url.trim())))
-        .default(null, 'a new one'),
+        .default(null, 'start a new Consul'),
     )
-    .option('--demo', "store ten recorded minutes of a shop's pod logs in the topic pods")
+    .option('--demo', 'load ten minutes of recorded pod logs from a sample shop into the topic pods')
     .option('--json', 'print events as JSON, one per line')
-    .option('--verbose', "also show the processes' other log lines")
+    .option('--verbose', 'also show all other log lines of the processes')
     .helpOption('-h, --help', 'show this text');
