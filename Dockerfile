@@ -7,6 +7,7 @@
 FROM node:24-slim AS modules
 WORKDIR /app
 COPY package.json package-lock.json ./
+COPY scripts/node ./scripts/node
 # Without install scripts: the development dependency `node` would download another Node by one.
 RUN npm ci --ignore-scripts --no-audit --no-fund
 

@@ -14,7 +14,7 @@ const run = promisify(execFile);
 const NEEDED = 24;
 const DOWNLOAD_TIMEOUT_MS = 300_000;
 
-/** That of the development dependency `node`, which installs the same packages. */
+/** That of the package `node` in scripts/node, which installs the same packages. */
 export const NODE_VERSION = '24.24.0';
 /** @type {Readonly<Record<string, string>>} */
 const INTEGRITY = {
@@ -37,7 +37,9 @@ export async function findNode24() {
   if (found) return found;
   const need = `Node ${NEEDED} or later is needed, and this is ${process.version}`;
   if (!INTEGRITY[name])
-    throw new Error(`${need}: install a newer one, or run \`npm ci\` if this is a clone.`);
+    throw new Error(
+      `${need}: install a newer one from https://nodejs.org. In a clone, \`npm ci\` installs one on most platforms.`,
+    );
   process.stderr.write(`dlog: ${need}: downloading ${name}@${NODE_VERSION} with npm, once\n`);
   try {
     await download(name, cache, copy);

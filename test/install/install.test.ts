@@ -1,4 +1,4 @@
-// The package as users install it: from the file of `npm pack` and from git, into a project and globally, on Node 20 and 22.
+// The package as users install it: from the file of `npm pack` and from git, into a project and globally, on Node 20, 22 and 26.
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -41,6 +41,12 @@ const LOGGING = `const pino = require(${JSON.stringify(join(ROOT, 'node_modules/
 pino(pino.transport({ target: 'distributed-logger/pino', options: { target: process.argv[2] } })).info('transported');
 `;
 
+// The install script of the package `node` then finds no package with a binary, as on a platform that has none.
+const WITHOUT_BINARY = `if (/installArchSpecificPackage/.test(process.argv[1]))
+  Object.assign(process.env, { npm_config_offline: 'true', npm_config_cache: __dirname + '/empty-cache' });
+`;
+const COMPLAINT = /unrecognized flag|^\(node:\d+\) /m;
+
 // What `npm run` adds would make npm on the machines act as if it were in this repository.
 for (const name of Object.keys(process.env))
   if (/^npm_(?!config_(registry|cache|userconfig)$)/.test(name)) delete process.env[name];
@@ -82,9 +88,38 @@ it('a clone runs the main job after npm ci --omit=dev', async (t) => {
   await stack.exited;
 });
 
+/** V8 and Node write their complaints to stderr, which the stack passes on as lines of the process. */
+function assertNoComplaint(stack: StackProcess): void {
+  const lines = stack.events.flatMap((event) => (event.event === 'log' ? [event.message] : []));
+  assert.deepEqual(
+    lines.filter((line) => COMPLAINT.test(line)),
+    [],
+  );
+  assert.doesNotMatch(stack.errors, COMPLAINT);
+}
+
+it('without a binary of the package node, npm ci says so, and npm start runs on Node 26', async (t) => {
+  const machine = await Machine.make(join(root, 'no-binary'), 26, join(root, 'cache'));
+  await machine.run('git', 'clone', '--quiet', repository, '.');
+  await writeFile(join(root, 'no-binary.cjs'), WITHOUT_BINARY);
+  const install = `NODE_OPTIONS='--require ${root}/no-binary.cjs' npm ci --prefer-offline --no-audit 2>&1`;
+  assert.match(
+    await machine.run('sh', '-c', install),
+    /^npm could not install Node 24\S+ for \S+, so the scripts use your Node v26\./m,
+  );
+  assert.equal(await machine.run('npm', 'exec', '--call', 'node --version'), 'v26.15.1\n');
+  const words = ['npm', 'start', '--silent', '--'];
+  const stack = new StackProcess(t, ['--rate', '20'], machine.environment, { words, cwd: machine.project });
+  await stack.event('record', ({ value }) => value === 'Message: 3');
+  stack.child.kill('SIGTERM');
+  await stack.exited;
+  assertNoComplaint(stack);
+});
+
 const CASES = [
   { source: 'tarball', place: 'project', node: 22 },
   { source: 'tarball', place: 'global', node: 20 },
+  { source: 'tarball', place: 'global', node: 26 },
   { source: 'git', place: 'project', node: 20 },
   { source: 'git', place: 'global', node: 22 },
 ] as const;
@@ -98,7 +133,7 @@ for (const { source, place, node } of CASES)
 
     before(async () => {
       // The machines share a cache: the first one downloads Node 24.
-      machine = await Machine.make(join(root, `${source}-${place}`), node, join(root, 'cache'));
+      machine = await Machine.make(join(root, `${source}-${place}-${node}`), node, join(root, 'cache'));
       const where = place === 'global' ? ['--global', `--prefix=${machine.prefix}`] : [];
       if (place === 'project') await writeFile(join(machine.project, 'package.json'), '{}');
       await machine.run('npm', 'install', '--prefer-offline', '--no-audit', ...where, SOURCES[source]);
@@ -144,6 +179,7 @@ for (const { source, place, node } of CASES)
       await untilGone(stack.pids());
       await stack.exited;
       assert.equal(stack.events.at(-1)?.event, 'stopped');
+      assertNoComplaint(stack);
     });
 
     it('dlog serve runs one logger, and ends in order at a signal to its process group', async (t) => {

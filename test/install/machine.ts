@@ -9,7 +9,7 @@ import { cached, run } from '../../src/stack/tools/tool.ts';
 
 export const ROOT = join(import.meta.dirname, '../..');
 const TIMEOUT_MS = 600_000;
-const NODES = { 20: '20.20.2', 22: '22.19.0' };
+const NODES = { 20: '20.20.2', 22: '22.19.0', 26: '26.15.1' };
 
 export class Machine {
   /** The user's project, and the prefix of global installations. */

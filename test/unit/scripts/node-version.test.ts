@@ -29,15 +29,19 @@ test('npm test reports a Node.js that is too old in one sentence', () => {
 });
 
 test('npm 12 may run exactly the install scripts that are needed', () => {
-  const packages: Record<string, { hasInstallScript?: boolean; optional?: boolean }> =
+  const packages: Record<string, { hasInstallScript?: boolean; os?: string[] }> =
     readJson('package-lock.json').packages;
-  const scripted = Object.entries(packages).filter(
-    ([, { hasInstallScript, optional }]) => hasInstallScript && !optional,
-  );
+  // A package for one system, such as fsevents, comes already built.
+  const scripted = Object.entries(packages).filter(([, { hasInstallScript, os }]) => hasInstallScript && !os);
   const names = scripted.map(([path]) =>
     path.slice(path.lastIndexOf('node_modules/') + 'node_modules/'.length),
   );
   assert.deepEqual(manifest.allowScripts, Object.fromEntries(names.sort().map((name) => [name, true])));
+});
+
+test('npm ci may leave out the package node, and never installs it for users', () => {
+  const { dev, optional } = readJson('package-lock.json').packages['node_modules/node'];
+  assert.deepEqual({ dev, optional }, { dev: true, optional: true });
 });
 
 test('dlog downloads the Node that the tests run with', async () => {
