@@ -10,7 +10,6 @@ metadata:
     app.kubernetes.io/version: "0.10.0"
 spec:
   maxUnavailable: 1
-  # The majority may need an unready logger: on a busy node, its probe may merely have timed out.
   unhealthyPodEvictionPolicy: IfHealthyBudget
   selector:
     matchLabels:

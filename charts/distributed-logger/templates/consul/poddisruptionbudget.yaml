@@ -8,9 +8,7 @@ metadata:
   labels:
     {{- include "distributed-logger.labels" (list . "consul") | nindent 4 }}
 spec:
-  maxUnavailable: 1
-  # The majority may need an unready server: on a busy node, its probe may merely have timed out.
-  unhealthyPodEvictionPolicy: IfHealthyBudget
+  {{- include "distributed-logger.disruptionRules" .Values.consul.replicas | nindent 2 }}
   selector:
     matchLabels:
       {{- include "distributed-logger.selectorLabels" (list . "consul") | nindent 6 }}

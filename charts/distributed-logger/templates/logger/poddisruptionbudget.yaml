@@ -7,9 +7,7 @@ metadata:
   labels:
     {{- include "distributed-logger.labels" (list . "logger") | nindent 4 }}
 spec:
-  maxUnavailable: 1
-  # The majority may need an unready logger: on a busy node, its probe may merely have timed out.
-  unhealthyPodEvictionPolicy: IfHealthyBudget
+  {{- include "distributed-logger.disruptionRules" .Values.logger.replicas | nindent 2 }}
   selector:
     matchLabels:
       {{- include "distributed-logger.selectorLabels" (list . "logger") | nindent 6 }}
