@@ -5,6 +5,7 @@ import { spawnSync } from 'node:child_process';
 import {
   chmodSync,
   chownSync,
+  existsSync,
   mkdirSync,
   mkdtempSync,
   readFileSync,
@@ -29,11 +30,24 @@ const STAND_INS = {
   consul: `case $1 in
     version) printf 'Consul v%s\\nRevision x\\n' "$VERSION" ;;
     info) printf 'consul:\\n\\tleader = %s\\n\\tserver = true\\n' "$LEADS" ;;
-    *) printf '%s\\n' "$@"; exit $STATUS
+    *) printf '%s\\n' "$@"
+      [ -z "$ONE_ROUND" ] || until [ -e ended ]; do :; done
+      exit $STATUS
   esac`,
+  // With ONE_ROUND, the loop in the background runs once, and `consul` waits for it. Otherwise the loop ends at once.
+  // It replaces `sleep`, which some versions of BusyBox have built in.
+  pause: `[ -n "$ONE_ROUND" ] || exit 1
+    [ -e began ] || { : > began; exit 0; }
+    : > ended; exit 1`,
   curl: `case "$*" in
     */v1/status/leader*) printf '"%s"' "$LEADER" ;;
     */v1/operator/raft/configuration*) printf %s "$RAFT" ;;
+    */v1/agent/self) echo "$*" >> requests
+      for url; do :; done
+      host=\${url%%.*}
+      eval "peer=\\$PEER_\${host##*-}"
+      [ -n "$peer" ] && printf %s "$peer" ;;
+    */v1/agent/join/*) echo "$*" >> requests ;;
     *) echo "unexpected request: $*" >&2
   esac`,
 };
@@ -51,15 +65,22 @@ async function podOf(t, consul = {}) {
   if (user.uid) chownSync(data, uid, gid);
   // A copy, because that user cannot enter the tools' cache.
   writeFileSync(`${root}/bin/busybox`, readFileSync(await findBusybox()), { mode: 0o755 });
-  for (const applet of ['sh', 'grep', 'rm', 'mkdir']) symlinkSync('busybox', `${root}/bin/${applet}`);
+  for (const applet of ['sh', 'grep', 'rm', 'mkdir', 'sha256sum'])
+    symlinkSync('busybox', `${root}/bin/${applet}`);
   for (const [name, script] of Object.entries(STAND_INS))
     writeFileSync(`${root}/bin/${name}`, `#!${root}/bin/sh\n${script}`, { mode: 0o755 });
   const exec = (command, variables = {}) => {
     const [shell, ...args] = command.map((word) =>
-      word.replace(/(?<![\w/])\/(bin|consul|tmp)\b/g, `${root}$&`),
+      word.replace(/(?<![\w/])\/(bin|consul|tmp)\b/g, `${root}$&`).replace(/\bsleep\b/, 'pause'),
     );
-    const env = { PATH: `${root}/bin`, HOSTNAME: `${NAME}-0`, ...variables };
-    const { status, stdout, stderr } = spawnSync(shell, args, { ...user, env, cwd: root, encoding: 'utf8' });
+    const env = { PATH: `${root}/bin`, HOSTNAME: `${NAME}-0`, POD_NAMESPACE: 'logs', ...variables };
+    const { status, stdout, stderr } = spawnSync(shell, args, {
+      ...user,
+      env,
+      cwd: data,
+      encoding: 'utf8',
+      timeout: 60_000,
+    });
     assert.equal(stderr, '');
     return { status, lines: stdout.split('\n').slice(0, -1) };
   };
@@ -84,7 +105,68 @@ test("the user's limit is not overridden", async (t) => {
 test('a server joins each of the others, and never itself', async (t) => {
   const { command, exec } = await podOf(t, { replicas: 5 });
   const { lines } = exec(command, { VERSION: '1.14.11', HOSTNAME: `${NAME}-3` });
-  assert.deepEqual(lines, ['agent', ...[0, 1, 2, 4].map((index) => `-retry-join=${NAME}-${index}.${NAME}`)]);
+  const joins = [0, 1, 2, 4].map((index) => `-retry-join=${NAME}-${index}.${NAME}`);
+  assert.deepEqual(lines, [
+    'agent',
+    ...joins,
+    '-node-meta=distributed-logger-release:logs/distributed-logger',
+  ]);
+});
+
+/** What curl prints for /v1/agent/self. */
+const peer = (release, address) =>
+  `${JSON.stringify({ Meta: { 'distributed-logger-release': release } })} ${address}`;
+
+/** Runs one round of the loop that rejoins. Returns Consul's arguments, and those of each request. */
+async function rejoin(t, consul, variables) {
+  const { command, data, exec } = await podOf(t, consul);
+  writeFileSync(join(data, 'node-id'), 'own-id');
+  const { lines } = exec(command, { VERSION: '1.22.7', ONE_ROUND: 'yes', ...variables });
+  const file = join(data, 'requests');
+  return { lines, requests: existsSync(file) ? readFileSync(file, 'utf8').trim().split('\n') : [] };
+}
+
+test('an unready server joins only the addresses that respond as servers of its own release', async (t) => {
+  const own = 'logs/distributed-logger';
+  const joined = async (variables) => {
+    const { requests } = await rejoin(t, { replicas: 5 }, variables);
+    return requests.flatMap(
+      (request) => request.match(/(?<=PUT http:\/\/127.0.0.1:8500\/v1\/agent\/join\/).*/) ?? [],
+    );
+  };
+  const peers = {
+    PEER_0: peer(own, '10.0.0.10'),
+    PEER_2: peer(own, '10.0.0.2'),
+    PEER_4: peer(own, 'fd00::4'),
+  };
+  assert.deepEqual(await joined(peers), ['10.0.0.2', 'fd00::4']);
+  const ready = { LEADER: '10.0.0.2:8300', RAFT: '{"ID":"own-id","Voter":true} 200' };
+  assert.deepEqual(await joined({ ...peers, ...ready }), []);
+  const strangers = {
+    PEER_1: peer('other/distributed-logger', '10.0.0.1'),
+    PEER_2: peer(`${own}-2`, '10.0.0.2'),
+    PEER_3: peer(`my-${own}`, '10.0.0.3'),
+    PEER_4: peer(undefined, '10.0.0.4'),
+  };
+  assert.deepEqual(await joined(strangers), []);
+});
+
+test("with ACLs, a server rejoins with a recovery token, which is the user's if there is one", async (t) => {
+  const acl = { acl: { managementSecret: { name: 'management' } }, tokenSecret: { name: 'loggers' } };
+  const variables = { CONSUL_HTTP_TOKEN: 'secret', PEER_1: peer('logs/distributed-logger', '10.0.0.1') };
+  const tokensOf = (requests) => requests.map((request) => /X-Consul-Token: (\S*)/.exec(request)[1]);
+  const derived = await rejoin(t, acl, variables);
+  const [token] = derived.lines
+    .at(-1)
+    .match(/(?<=^-hcl=acl { tokens { agent_recovery = ")[0-9a-f]{64}(?=" } }$)/);
+  assert.deepEqual(tokensOf(derived.requests), [token, token, token]);
+  const other = await rejoin(t, acl, { ...variables, CONSUL_HTTP_TOKEN: 'another' });
+  assert.notEqual(tokensOf(other.requests)[0], token);
+  for (const name of ['agent_recovery', 'agent_master']) {
+    const own = await rejoin(t, { ...acl, extraConfig: { acl: { tokens: { [name]: 'mine' } } } }, variables);
+    assert.doesNotMatch(own.lines.join(' '), /agent_recovery/);
+    assert.deepEqual(tokensOf(own.requests), ['mine', 'mine', 'mine']);
+  }
 });
 
 test('a server reads the files that -config-dir would, in its order, except the one for older pods', async (t) => {

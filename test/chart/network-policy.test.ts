@@ -105,6 +105,8 @@ describe('the chart’s NetworkPolicies', () => {
     }
     for (const from of [stranger, client, of('producer'), of('test'), prometheus])
       assert.equal(may(from, of('consul'), 8501), false);
+    // To check a server's release before joining it again.
+    assert.ok(may(of('consul'), of('consul'), 8501));
     assert.ok(may(of('consul'), of('consul'), 8300));
     assert.ok(may(of('consul'), of('consul'), 8301));
     assert.ok(may(of('consul'), of('consul'), 8301, 'UDP'));

@@ -63,6 +63,7 @@ for (const [name, earlier] of await earlierCharts())
         Object.assign(container, { command: null, lifecycle: null });
         // The command now names that folder's files.
         container.args = container.args.filter((word) => word !== '-config-dir=/consul/config');
+        container.env = container.env.filter(({ name }) => name !== 'POD_NAMESPACE');
         container.readinessProbe.exec = null;
         container.volumeMounts = container.volumeMounts.filter(({ mountPath }) => mountPath !== '/tmp');
         template.spec.volumes = template.spec.volumes.filter(({ name }) => name !== 'temporary');

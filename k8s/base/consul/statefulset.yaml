@@ -9,7 +9,7 @@ metadata:
     app.kubernetes.io/part-of: distributed-logger
     app.kubernetes.io/version: "0.10.0"
   annotations:
-    checksum/pod: 480604323ade574b79f593253445fc9c3b83b8f0147842dae59a3b83c1e9510a
+    checksum/pod: 870be8da4f5f51cc91f5190d8d7678e370814b3586114b1759e200668cecbba1
 spec:
   replicas: 3
   serviceName: distributed-logger-consul
@@ -110,6 +110,24 @@ spec:
               for index in 0 1 2; do
                 [ "$index" = "${HOSTNAME##*-}" ] || set -- "$@" "-retry-join=distributed-logger-consul-$index.distributed-logger-consul"
               done
+              release=$POD_NAMESPACE/distributed-logger
+              set -- "$@" "-node-meta=distributed-logger-release:$release"
+              agent() { curl --silent --fail --noproxy '*' --max-time 5 --max-filesize 1000000 --header "X-Consul-Token: $token" "$@"; }
+              while sleep 5 && kill -0 ${$}; do
+                (
+                  api() { curl --silent --max-time 2 --header "X-Consul-Token: $CONSUL_HTTP_TOKEN" http://127.0.0.1:8500/v1/"$@"; }
+                  api status/leader --fail | grep -q ':8300' || exit 1
+                  read -r id < /consul/data/node-id
+                  api operator/raft/configuration --write-out ' %{http_code}' | grep -q -e "$id"'[^}]*"Voter":true' -e ' 403$'
+                ) && continue
+                for url in http://distributed-logger-consul-0.distributed-logger-consul:8500 http://distributed-logger-consul-1.distributed-logger-consul:8500 http://distributed-logger-consul-2.distributed-logger-consul:8500; do
+                  case $url in *"//$HOSTNAME."*) continue; esac
+                  peer=`agent --write-out ' %{remote_ip}' "$url/v1/agent/self"` || continue
+                  case $peer in
+                    *'"distributed-logger-release":"'"$release"'"'*) agent --request PUT "http://127.0.0.1:8500/v1/agent/join/${peer##* }"
+                  esac
+                done
+              done > /dev/null 2>&1 &
               exec consul agent "$@"
             - consul
           args:
@@ -119,6 +137,10 @@ spec:
               valueFrom:
                 fieldRef:
                   fieldPath: status.podIP
+            - name: POD_NAMESPACE
+              valueFrom:
+                fieldRef:
+                  fieldPath: metadata.namespace
           ports:
             - name: http
               containerPort: 8500
@@ -137,8 +159,6 @@ spec:
                   - /bin/sh
                   - -c
                   - if consul info | grep -q '^\s*leader = true'; then consul operator raft transfer-leader || true; fi
-          # Without a leader the answer is 200 with an empty name, so the status code alone is not enough.
-          # A server with a new volume has no vote at first, and the next drain must wait for it. ACLs may hide the votes.
           readinessProbe:
             exec:
               command:

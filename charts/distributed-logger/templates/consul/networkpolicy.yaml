@@ -14,7 +14,7 @@ spec:
   policyTypes: [Ingress, Egress]
   ingress:
     - from:
-        {{- include "distributed-logger.peersOf" (list . "logger" "acl") | nindent 8 }}
+        {{- include "distributed-logger.peersOf" (list . "logger" "acl" "consul") | nindent 8 }}
         {{- if include "distributed-logger.consulMonitored" . }}
         {{- with include "distributed-logger.monitoringPeer" . }}
         {{- . | nindent 8 }}
@@ -31,6 +31,7 @@ spec:
           protocol: UDP
   egress:
     {{- include "distributed-logger.egressToDns" . | nindent 4 }}
+    {{- include "distributed-logger.egressToConsul" . | nindent 4 }}
     - to:
         {{- include "distributed-logger.peersOf" (list . "consul") | nindent 8 }}
       ports:

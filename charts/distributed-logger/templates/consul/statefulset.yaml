@@ -29,6 +29,7 @@ spec:
 {{- $name := print (include "distributed-logger.fullname" .) "-consul" }}
 {{- $management := .Values.consul.acl.managementSecret }}
 {{- $gossip := .Values.consul.gossip.keySecret }}
+{{- $hasPeers := gt (int .Values.consul.replicas) 1 }}
 {{- $hasSidecar := include "distributed-logger.aclIsSidecar" . }}
     metadata:
       labels:
@@ -94,6 +95,9 @@ spec:
               for index in {{ until (int .Values.consul.replicas) | join " " }}; do
                 [ "$index" = "${HOSTNAME##*-}" ] || set -- "$@" "-retry-join={{ $name }}-$index.{{ $name }}"
               done
+              {{- if $hasPeers }}
+              {{- include "distributed-logger.consulRejoin" . | nindent 14 }}
+              {{- end }}
               exec consul agent "$@"
             - consul
           args:
@@ -111,6 +115,12 @@ spec:
               valueFrom:
                 fieldRef:
                   fieldPath: status.podIP
+            {{- if $hasPeers }}
+            - name: POD_NAMESPACE
+              valueFrom:
+                fieldRef:
+                  fieldPath: metadata.namespace
+            {{- end }}
             {{- if $gossip.name }}
             - name: CONSUL_GOSSIP_KEY
               valueFrom:
@@ -149,18 +159,13 @@ spec:
                   - /bin/sh
                   - -c
                   - if consul info | grep -q '^\s*leader = true'; then consul operator raft transfer-leader || true; fi
-          # Without a leader the answer is 200 with an empty name, so the status code alone is not enough.
-          # A server with a new volume has no vote at first, and the next drain must wait for it. ACLs may hide the votes.
           readinessProbe:
             exec:
               command:
                 - /bin/sh
                 - -c
                 - |
-                  api() { curl --silent --max-time 2 --header "X-Consul-Token: $CONSUL_HTTP_TOKEN" http://127.0.0.1:8500/v1/"$@"; }
-                  api status/leader --fail | grep -q ':8300' || exit 1
-                  read -r id < /consul/data/node-id
-                  api operator/raft/configuration --write-out ' %{http_code}' | grep -q -e "$id"'[^}]*"Voter":true' -e ' 403$'
+                  {{- include "distributed-logger.consulIsReady" . | nindent 18 }}
             periodSeconds: 3
             timeoutSeconds: 3
             failureThreshold: 2
