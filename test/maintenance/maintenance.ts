@@ -51,10 +51,11 @@ export class Maintenance implements AsyncDisposable {
     await this.restoreNodes();
   }
 
-  /** Boots and uncordons all nodes, and does nothing to the pods. */
+  /** Boots, reconnects and uncordons all nodes, and does nothing to the pods. */
   async restoreNodes(): Promise<void> {
     await Promise.all(this.#stalls);
     for (const node of this.members.poweredOff) await this.boot(node);
+    for (const node of this.members.disconnected) await this.#reconnect(node);
     for (const node of this.#drains.keys()) await this.uncordon(node);
   }
 
@@ -64,8 +65,11 @@ export class Maintenance implements AsyncDisposable {
       uncordon: () => this.uncordon(node),
       'power off': () => this.powerOff(node),
       boot: () => this.boot(node),
+      disconnect: () => this.#disconnect(node),
+      reconnect: () => this.#reconnect(node),
       stall: () => this.#stall(node),
       'delete pod': () => this.#deletePod(component, node),
+      'delete reachable pods': () => this.#deleteReachablePods(component),
       'delete Node': () => this.deleteNode(node),
       'roll out': () => (isPlanned ? this.#upgrade(component) : this.#restart(component)),
       'replace volume': () => this.#replaceVolume(component, node),
@@ -113,10 +117,15 @@ export class Maintenance implements AsyncDisposable {
     await uncordon(node);
   }
 
+  #routeAround(node: string): Promise<void> {
+    return this.client.routeThrough(
+      this.arena.nodes.find((one) => one !== node && this.members.isReachable(one)),
+    );
+  }
+
   async powerOff(node: string): Promise<void> {
-    const { poweredOff } = this.members;
-    await this.client.routeThrough(this.arena.nodes.find((one) => one !== node && !poweredOff.has(one)));
-    poweredOff.add(node);
+    await this.#routeAround(node);
+    this.members.poweredOff.add(node);
     await this.arena.machine.node('kill', node);
   }
 
@@ -125,6 +134,18 @@ export class Maintenance implements AsyncDisposable {
     await eventually(`${node} is registered`, RECOVERY_MS, () => run('kubectl', ['get', 'node', node]));
     this.arena.machine.weighPods();
     this.members.poweredOff.delete(node);
+  }
+
+  /** The node's processes keep running. */
+  async #disconnect(node: string): Promise<void> {
+    await this.#routeAround(node);
+    this.members.disconnected.add(node);
+    await this.arena.machine.node('cut', node);
+  }
+
+  async #reconnect(node: string): Promise<void> {
+    await this.arena.machine.node('join', node);
+    this.members.disconnected.delete(node);
   }
 
   async deleteNode(node: string): Promise<void> {
@@ -158,6 +179,12 @@ export class Maintenance implements AsyncDisposable {
   async #deletePod(component: Component, node: string): Promise<void> {
     const { name } = await this.#target(component, node);
     await this.arena.namespace.kubectl(['delete', 'pod', name, '--wait=false', '--ignore-not-found']);
+  }
+
+  async #deleteReachablePods(component: Component): Promise<void> {
+    const names = (await this.members.list(component)).filter(({ runs }) => runs).map(({ name }) => name);
+    if (names.length === 0) return;
+    await this.arena.namespace.kubectl(['delete', 'pod', ...names, '--wait=false', '--ignore-not-found']);
   }
 
   #statefulSet(component: Component): string {

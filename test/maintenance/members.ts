@@ -10,7 +10,7 @@ export interface Member {
   readonly uid: string;
   /** Empty while the pod is not scheduled. */
   readonly node: string;
-  /** Its pod is on a node with power, and is not being deleted. It may be starting or stalled. */
+  /** Its pod is on a node with power and a network, and is not being deleted. It may be starting or stalled. */
   readonly runs: boolean;
   /** It runs, and has its old volume or has become a member with its new one. */
   readonly counts: boolean;
@@ -26,6 +26,7 @@ export const hasMajority = (members: readonly Member[]): boolean =>
 
 export class Members {
   readonly poweredOff = new Set<string>();
+  readonly disconnected = new Set<string>();
   readonly #stack: Stack;
   /** By name, the former identity and the last pod of each volume whose replacement is not a member yet. */
   readonly #replaced = new Map<string, { identity?: string; podUid: string }>();
@@ -34,13 +35,17 @@ export class Members {
     this.#stack = stack;
   }
 
+  isReachable(node: string): boolean {
+    return !this.poweredOff.has(node) && !this.disconnected.has(node);
+  }
+
   async list(component: Component): Promise<Member[]> {
     const pods = await this.#stack.namespace.pods(`app.kubernetes.io/component=${component}`);
     const members = pods.map(({ metadata: { name, uid, deletionTimestamp }, spec, status }) => ({
       name,
       uid,
       node: spec.nodeName ?? '',
-      runs: Boolean(spec.nodeName) && !this.poweredOff.has(spec.nodeName) && !deletionTimestamp,
+      runs: Boolean(spec.nodeName) && this.isReachable(spec.nodeName) && !deletionTimestamp,
       isReady:
         !deletionTimestamp && status.conditions?.find(({ type }) => type === 'Ready')?.status === 'True',
       isPending: status.phase === 'Pending',

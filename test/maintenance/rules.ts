@@ -13,6 +13,7 @@ import { hasMajority, type Member } from './members.ts';
 import { COMPONENTS, type Component } from './sequence.ts';
 
 const RESUME_MS = 180_000;
+const READ_THROUGH_LEADER = '/v1/catalog/services?consistent';
 const POLL_MS = 1000;
 const EVICTIONS_EVERY_MS = 2000;
 /** The leader looks at the pods every 3 s, and a probe fails after 6 s. */
@@ -20,7 +21,15 @@ const HEALTH_LAG_MS = 12_000;
 
 export class Rules {
   /** How often the condition of each rule was met, which shows what a green run has tested. */
-  readonly tested = { resumed: 0, longestResumeMs: 0, refusedEvictions: 0, healthy: 0, unhealthy: 0 };
+  readonly tested = {
+    resumed: 0,
+    longestResumeMs: 0,
+    rejoined: 0,
+    longestRejoinMs: 0,
+    refusedEvictions: 0,
+    healthy: 0,
+    unhealthy: 0,
+  };
   readonly #maintenance: Maintenance;
 
   constructor(maintenance: Maintenance) {
@@ -41,7 +50,7 @@ export class Rules {
       if (!hasMajority(loggers) || !hasMajority(servers)) return;
       const reads = servers
         .filter(({ runs }) => runs)
-        .map(({ name }) => arena.stack.askConsul('/v1/catalog/services?consistent', name));
+        .map(({ name }) => arena.stack.askConsul(READ_THROUGH_LEADER, name));
       const consulAnswers = await Promise.any(reads).then(Boolean, () => false);
       const waitedMs = Math.round(historyNow() - sinceMs);
       const problem = consulAnswers ? 'no append succeeds' : 'Consul has no leader';
@@ -49,6 +58,26 @@ export class Rules {
       if (!consulAnswers || client.appendedMs < sinceMs) continue;
       this.tested.resumed += 1;
       this.tested.longestResumeMs = Math.max(this.tested.longestResumeMs, waitedMs);
+      return;
+    }
+  }
+
+  /** Waits until the node's Consul servers reach Consul's leader, unless a majority is missing. Any later restart of a server would hide a fault. */
+  async serversRejoin(node: string): Promise<void> {
+    const { members, arena } = this.#maintenance;
+    const sinceMs = historyNow();
+    for (;;) {
+      await sleep(POLL_MS);
+      const servers = await members.list('consul');
+      const names = servers.filter((one) => one.runs && one.node === node).map(({ name }) => name);
+      if (!hasMajority(servers) || names.length === 0) return;
+      const reads = names.map((name) => arena.stack.askConsul(READ_THROUGH_LEADER, name));
+      const haveRejoined = await Promise.all(reads).then(Boolean, () => false);
+      const waitedMs = Math.round(historyNow() - sinceMs);
+      assert.ok(waitedMs < RESUME_MS, `${names.join(' or ')} has not rejoined after ${waitedMs} ms`);
+      if (!haveRejoined) continue;
+      this.tested.rejoined += 1;
+      this.tested.longestRejoinMs = Math.max(this.tested.longestRejoinMs, waitedMs);
       return;
     }
   }

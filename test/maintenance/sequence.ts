@@ -14,8 +14,11 @@ export interface Step {
     | 'uncordon'
     | 'power off'
     | 'boot'
+    | 'disconnect'
+    | 'reconnect'
     | 'stall'
     | 'delete pod'
+    | 'delete reachable pods'
     | 'delete Node'
     | 'roll out'
     | 'replace volume';
@@ -38,6 +41,7 @@ export interface Sequence {
 interface Nodes {
   readonly cordoned: Set<string>;
   readonly off: Set<string>;
+  readonly disconnected: Set<string>;
   readonly deleted: Set<string>;
 }
 
@@ -51,24 +55,34 @@ const plannedChoices = ({ cordoned }: Nodes): Choice[] => [
   [1, 'roll out', NODES],
 ];
 
-/** One node always has power, because the client needs a kube-proxy. */
-const faultChoices = ({ cordoned, off, deleted }: Nodes): Choice[] => [
-  [4 - 2 * cordoned.size, 'drain', allBut(cordoned, deleted)],
-  [4 * cordoned.size, 'uncordon', [...cordoned]],
-  [[4, 1, 0][off.size], 'power off', allBut(off)],
-  [4 * off.size, 'boot', [...off]],
-  [2, 'stall', allBut(off)],
-  [2, 'delete pod', allBut(off)],
-  [2, 'delete Node', [...off.difference(deleted)]],
-  [1, 'roll out', NODES],
-  // The manual forbids this while another member is missing.
-  [3, 'replace volume', off.size + cordoned.size === 0 ? NODES : []],
-];
+/** One node always has power and a network, because the client needs a kube-proxy. */
+function faultChoices({ cordoned, off, disconnected, deleted }: Nodes): Choice[] {
+  const reachable = allBut(off, disconnected);
+  const missing = NODES.length - reachable.length;
+  return [
+    [4 - 2 * cordoned.size, 'drain', allBut(cordoned, deleted)],
+    [4 * cordoned.size, 'uncordon', [...cordoned]],
+    [[4, 1, 0][missing], 'disconnect', reachable],
+    [8 * disconnected.size, 'reconnect', [...disconnected]],
+    [[4, 1, 0][missing], 'power off', reachable],
+    [4 * off.size, 'boot', [...off]],
+    [2, 'stall', reachable],
+    [2, 'delete pod', reachable],
+    // A disconnected member then knows no current address of the others.
+    [12 * disconnected.size, 'delete reachable pods', reachable],
+    [2, 'delete Node', [...off.difference(deleted)]],
+    [1, 'roll out', NODES],
+    // The manual forbids this while another member is missing.
+    [3, 'replace volume', missing + cordoned.size === 0 ? NODES : []],
+  ];
+}
 
-function apply({ cordoned, off, deleted }: Nodes, { action, node }: Step): void {
+function apply({ cordoned, off, disconnected, deleted }: Nodes, { action, node }: Step): void {
   if (action === 'drain') cordoned.add(node);
   if (action === 'uncordon' || action === 'delete Node') cordoned.delete(node);
   if (action === 'delete Node') deleted.add(node);
+  if (action === 'disconnect') disconnected.add(node);
+  if (action === 'reconnect') disconnected.delete(node);
   if (action === 'power off') off.add(node);
   if (action === 'boot') {
     off.delete(node);
@@ -78,7 +92,7 @@ function apply({ cordoned, off, deleted }: Nodes, { action, node }: Step): void 
 
 export function generateSequence(seed: number, length: number): Sequence {
   const random = new Random(seed);
-  const nodes: Nodes = { cordoned: new Set(), off: new Set(), deleted: new Set() };
+  const nodes: Nodes = { cordoned: new Set(), off: new Set(), disconnected: new Set(), deleted: new Set() };
   const plannedSteps = random.whole(1, PLANNED_STEPS_MAX);
   const steps = Array.from({ length }, (_, index): Step => {
     const isPlanned = index < plannedSteps;
@@ -101,6 +115,7 @@ export function generateSequence(seed: number, length: number): Sequence {
 
 export function describeStep({ action, node, component }: Step): string {
   if (action === 'roll out') return `${action} ${component}`;
+  if (action === 'delete reachable pods') return `${action} of ${component}`;
   if (action === 'delete pod' || action === 'replace volume') return `${action} of ${component} on ${node}`;
   return `${action} ${node}`;
 }

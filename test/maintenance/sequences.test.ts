@@ -16,6 +16,7 @@ async function performAll(maintenance: Maintenance, rules: Rules, steps: Step[],
     await maintenance.perform(step);
     await sleep(step.pauseMs);
     if (!step.overlaps) {
+      if (step.action === 'reconnect') await rules.serversRejoin(step.node);
       await rules.appendsResume();
       await rules.healthIsRight();
     }
