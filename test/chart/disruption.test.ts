@@ -28,12 +28,12 @@ test('three or four pods may lose one, and keep an unready pod that the majority
   assert.deepEqual(await rulesOf('consul', 3), [1, 'IfHealthyBudget']);
 });
 
-test('five pods may lose two, as a share that is still safe after scaling to three', async () => {
-  assert.deepEqual(await rulesOf('logger', 5), ['25%', 'IfHealthyBudget']);
-  assert.deepEqual(await rulesOf('consul', 5), ['25%', 'IfHealthyBudget']);
+test('five pods may lose only one, so that they survive a failure during a drain', async () => {
+  assert.deepEqual(await rulesOf('logger', 5), [1, 'IfHealthyBudget']);
+  assert.deepEqual(await rulesOf('consul', 5), [1, 'IfHealthyBudget']);
 });
 
 test('the majority is protected if something else sets the number of loggers', async () => {
-  assert.deepEqual(await rulesOf('logger', null), ['25%', 'IfHealthyBudget']);
-  assert.deepEqual(await rulesOf('logger', 0), ['25%', 'IfHealthyBudget']);
+  assert.deepEqual(await rulesOf('logger', null), [1, 'IfHealthyBudget']);
+  assert.deepEqual(await rulesOf('logger', 0), [1, 'IfHealthyBudget']);
 });

@@ -109,7 +109,7 @@ export const SWITCHES: Readonly<Record<string, Switch>> = {
     line: 'readOnlyRootFilesystem: false',
     changes: [ACL, PRODUCER, TEST, LOGGERS],
   },
-  'logger.replicas': { value: 5, line: 'replicas: 5', changes: [SETTINGS, LOGGERS, 'PodDisruptionBudget/'] },
+  'logger.replicas': { value: 5, line: 'replicas: 5', changes: [SETTINGS, LOGGERS] },
   'logger.maxReplicas': { value: 4, line: null, changes: ['Role/'] },
   'logger.cluster': {
     value: 'audit',
@@ -694,7 +694,7 @@ export const SWITCHES: Readonly<Record<string, Switch>> = {
   'consul.replicas': {
     value: 5,
     line: '"bootstrap_expect": 5,',
-    changes: [SETTINGS, CONSUL_SETTINGS, LOGGERS, CONSUL, 'PodDisruptionBudget/-consul'],
+    changes: [SETTINGS, CONSUL_SETTINGS, LOGGERS, CONSUL],
   },
   'consul.image.repository': {
     value: 'registry.test/consul',
