@@ -13,7 +13,7 @@ const restoreCommand = (dlog: Parent) =>
     .command('restore')
     .summary('prepare a restored data directory for a logger')
     .description(
-      'Gives a new identity (uid) to a data directory that was restored from a backup or snapshot, and keeps its log. Without a new identity, the cluster would mistake the copy for the logger that it was copied from. No logger must be using the directory. A logger that starts from the directory is a new member, and counts towards the majority once it has caught up. On a terminal, dlog asks for confirmation. With --from, prepares a new data directory instead, so that a new cluster started from such directories restores that backup.',
+      'Gives a new identity (uid) to a data directory that was restored from a backup or snapshot, and keeps its log. Without a new identity, the cluster would mistake the copy for the logger that it was copied from. The directory must not be in use by a logger. A logger that starts from the directory is a new member, and counts towards the majority once it has caught up. On a terminal, dlog asks for confirmation. With --from, prepares a new data directory instead, so that a new cluster started from such directories restores that backup.',
     )
     .argument('<dir>', 'the data directory')
     .option('--from <url>', 'the URL of a bucket, of a log in it, or of one backup', bucketUrl)
@@ -32,7 +32,7 @@ export function addRestoreCommands(dlog: Parent): void {
       .command('unquarantine')
       .summary('restore an intact log from quarantine')
       .description(
-        'Checks a log that a logger has moved to quarantine, moves it back, and restores the identity (uid) that the other members know. The log that the logger created in the meantime is kept in a folder named replaced-UID. No logger must be using the directory. If the quarantined log is damaged, it stays in quarantine.',
+        'Checks a log that a logger has moved to quarantine, moves it back, and restores the identity (uid) that the other members know. The log that the logger created in the meantime is kept in a folder named replaced-UID. The directory must not be in use by a logger. If the quarantined log is damaged, it stays in quarantine.',
       )
       .argument('<dir>', 'the data directory')
       .argument('<id>', 'the logger that the directory belongs to', id)

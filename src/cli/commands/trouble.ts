@@ -20,7 +20,7 @@ const troubleCommand = (dlog: Parent) =>
   withMatchOptions(dlog.command('trouble'))
     .summary('list failing workloads and their causes')
     .description(
-      'Lists each workload that crashes, cannot start, responds with 5xx, logs a burst of errors or has stopped logging, together with the cause. The most severe problems come first. --since (default: 1h) determines only which problems count as new, and how long a resolved problem stays in the list. A query can only select workloads. Connects with --kube unless you give a URL. Without a kubeconfig, connects to the logger on this machine.',
+      'Lists each workload that crashes, cannot start, responds with 5xx, keeps logging errors or has stopped logging, together with the cause. The most severe problems come first. --since (default: 1h) determines only which problems count as new, and how long a resolved problem stays in the list. A query can only select workloads. Connects with --kube unless you give a URL. Without a kubeconfig, connects to the logger on this machine.',
     )
     // dlog itself parses these two.
     .option(

@@ -24,7 +24,7 @@ const loadCommand = (dlog: Parent) =>
     .command('load')
     .summary('test a cluster: write, read, and record every call for verify')
     .description(
-      'Appends and reads records while you stop, disconnect or upgrade loggers, and saves every call as a line of JSON. dlog verify uses this history to find lost, duplicated and changed records. Stops after --seconds or on Ctrl-C, and then reads everything that it wrote from each --read-url, or from the leader. The records stay in the log.',
+      'Appends and reads records while you stop, disconnect or upgrade loggers, and saves every call as a line of JSON. dlog verify uses this history to find lost, duplicated and changed records. Stops after --seconds or on Ctrl-C, and then reads the whole recorded part of the log from each --read-url, or from the leader. The records stay in the log.',
     )
     .option('--history <file>', 'file for the recorded calls (default: stdout)')
     .addOption(topicOption())
