@@ -122,7 +122,7 @@ test(`a single logger answers as well as ${last.name}, with SEED=${SEED}`, async
     const ofOneDlog = written.filter(({ name }) => name.startsWith(`dlog of ${last.name}`));
     const worse = worseIn(await repliesOf(logger, ofOneDlog), released, { lacksIndex: true }).join('\n');
     assert.match(worse, /search --count.*\n.*\n +now: +not-in-time 69/);
-    assert.match(worse, /(level:error|absent).*\n.*\n +now: +ok, partial, 0 rows/);
+    assert.match(worse, /(level:error|absent).*\n.*\n +now: +not-in-time 69, partial, 0 rows/);
     assert.match(worse, /--json odd:yes.*\n.*3 rows.*\n +now: +ok, partial, 2 rows/);
   });
 
