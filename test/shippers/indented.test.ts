@@ -2,10 +2,30 @@
 import assert from 'node:assert/strict';
 import { rename } from 'node:fs/promises';
 import { test } from 'node:test';
+import { format } from 'node:util';
 import { sharedConsul } from '../support/consul.ts';
 import { linesOf, PART_BYTES, setUp, textOf, timeAt, withLongTimers, written } from './collector-node.ts';
 
 const ORDER = { id: 7, 'sent to': ['a b', { at: null }], paid: true };
+const failure = (message: string, more = {}) =>
+  Object.assign(new TypeError(message), { stack: `TypeError: ${message}\n    at f (/app/a.js:1:1)` }, more);
+const FAILURES = [failure('no stock'), failure('no price', { code: 'E_PRICE' }), failure('no cart')];
+/** What one call of console.error writes. */
+const REPORTS = [
+  ['order failed:\n', failure('no basket')],
+  ['order failed\n', failure('no basket')],
+  ['order failed:\n\n', failure('no basket')],
+  [' WARN order failed:\n', failure('no basket')],
+  ['order failed:', FAILURES],
+  ['order failed:', new Set(FAILURES)],
+  ['order failed:', FAILURES[0], '\n', FAILURES[2]],
+  [`order failed:\n${FAILURES.map(({ stack }) => stack.replaceAll(/^/gm, '  ')).join('\n')}`],
+  ['order failed:\n  POST /v1/charges\n  status 502\n', failure('bad gateway')],
+  ['order failed\n  GET /v1/cart\n  POST /v1/charges 502'],
+  ['order failed:\n  --> POST /v1/charges\n  <-- 502 Bad Gateway'],
+  ['order failed\n  2026-01-31 12:00:00 timeout\n  2026-01-31 12:00:05 refused'],
+  ['order is invalid\n  ERROR no name\n  WARNING: old field'],
+].map((words) => format(...words));
 const consul = sharedConsul();
 
 const jobs = (indent: string, count: number) =>
@@ -54,15 +74,32 @@ test('indented lines keep their own records and times, unless they were written 
     // These reach beyond the lines that both readers send.
     four: jobs('    ', 2100),
     two: [...jobs('  ', 3), '  a message\n  of two lines', '  the next one'],
+    // At once, each of these would be part of a report.
+    guessed: [
+      'listening',
+      '  POST /cart',
+      'paid',
+      '    2026-01-31 12:00:00 paid',
+      '  Error: one\n      at f (/app/a.js:1:1)',
+      ' Error: two\n    at f (/app/a.js:1:1)',
+      '  ERROR: no stock in app.py:3',
+      'routes:',
+      '  <-- GET /cart',
+    ],
   };
   const atOnce = {
     known: [
       'listening',
       ' GET /cart.html 200 in 3ms',
-      '    2026-01-31 12:00:00 paid',
-      '  Error: one\n      at f (/app/a.js:1:1)',
+      '    2026-01-31 12:00:00 INFO paid',
+      ' ERROR no stock',
+      '  <-- GET /cart?items=1,',
+      '  --> GET /cart?items=1, 200 1ms 1b',
+      'paid\n',
+      '  Error: one\n      at f (/app/a.js:1:1)\n\n',
       '  Error: two\n      at f (/app/a.js:1:1)',
     ],
+    reports: REPORTS,
     'raw-0': ['starting', '    deeply indented', '', '\tat App.main(App.java:1)'],
   };
   const paces = [
@@ -77,6 +114,29 @@ test('indented lines keep their own records and times, unless they were written 
   for (const [pods, gapMs] of paces)
     for (const [pod, records] of Object.entries(pods))
       await t.test(pod, () => assertSpaced(node, pod, records, gapMs));
+});
+
+test('an error stays with its report when the runtime stalls, or the other stream writes in between', async (t) => {
+  const node = await setUp(t, consul().urls, { multiline: true });
+  const stalled = [
+    'Traceback (most recent call last):\n  File "a.py", line 1, in f\n    DEBUG = flags[0]\nIndexError: no',
+    format('order failed:\n', FAILURES[0]),
+    format('order failed:', FAILURES),
+  ];
+  await node.write('shop_stalled', spaced(linesOf(stalled), 5));
+  // The last two are Koa's errors.
+  const mixed = [stalled[1], 'paid\n', '  Error: one\n      at f (/app/a.js:1:1)\n\n', '  Error: two'];
+  await node.write(
+    'shop_mixed',
+    linesOf(mixed).flatMap((line) => [...written(line, 'stderr'), ...written('{}')]),
+  );
+  node.start();
+  assert.deepEqual((await node.rowsOf('stalled', stalled)).map(textOf).sort(), stalled.toSorted());
+  const rows = await node.rowsOf('mixed', [...mixed, ...linesOf(mixed)]);
+  assert.deepEqual(
+    rows.map(textOf).filter((text) => text !== '{}'),
+    mixed,
+  );
 });
 
 test('the other stream’s prose does not divide a trace', async (t) => {

@@ -1,21 +1,27 @@
 {{/*
 An indented line usually continues a record, but some programs indent their ordinary lines. The runtime's times tell them apart: the lines
-of one message are written at once. Only indented *prose* is judged so, since a program may write frames and data piece by piece.
+of one message are written at once. Frames and data are exempt, since a program may write them piece by piece.
 
-These operators set attributes.overdue: the microseconds by which a line of prose is too late to continue the line before it, or 0.
+These operators set attributes.overdue: the microseconds by which an indented line is too late to continue the line before it, or 0.
 An operator sees one line at a time. So a copy of each line carries a deadline, and recombine moves that into the line with the next number.
-No line waits here, and one that finds no deadline is in time. Takes the test for text.
+A deadline has four fields, each after a line break: the stream, the time, the wait for prose, and the line's last byte or "logged".
+No line waits here. Takes the test for text.
 */}}
 {{- define "distributed-logger.overdueOperators" -}}
-{{- $frames := list `(at|from|File) ` `\.\.\.` `---` `#\d` `(\d+|right): ` `\S+Exception\b` `\[Previous line` `.*\w\.[a-z]{1,5}:\d` -}}
-{{- $data := list `["{}\])|+^~\x{2500}-\x{257f}]` `.*[,({\[]\s*\z` -}}
-{{- $isProse := printf "body matches `^[ \\t]` && body not matches `^\\s+(%s)`" (concat $frames $data | join "|") -}}
+{{- $frames := list `(at|from|File) ` `\.\.\.` `---` `#\d` `(\d+|right): ` `\S+Exception\b` `\[Previous line` -}}
+{{- $data := `["{}\])|+^~\x{2500}-\x{257f}]` -}}
+{{- /* Most lines are not indented or are such frames, and need none of the patterns. White space sorts before "!". */ -}}
+{{- $isExempt := `(body >= "!" || (body startsWith " " ? body startsWith "    at " : body not startsWith "\t" || body startsWith "\tat "))` -}}
+{{- /* A frame may also have a file and line anywhere, and data may only end like data. One pattern with .* would be much slower. */ -}}
+{{- $isProse := printf "trim(body)[-1:] not in [`,`, `(`, `{`, `[`] && trim(body) not matches `^(%s|%s)` && body not matches `\\.[a-z]{1,5}:\\d`" (join "|" $frames) $data -}}
+{{- $events := include "distributed-logger.indentedEvents" . | fromJson -}}
+{{- $isLogged := printf "body matches `^(%s)`" $events.logged -}}
 {{- $file := `trimPrefix(attributes["log.file.path"], "/stderr")` -}}
 {{- $number := `attributes["log.file.record_number"]` -}}
 {{- /* Docker tags no parts, but its 16 KiB have at least so many characters. */ -}}
 {{- $isOnePart := `attributes.logtag != "P" && (attributes.docker == nil || len(body) < 4096)` -}}
 - {id: copy-lines, type: noop, output: [set-deadline, request-deadline]}
-# Prose after prose has a millisecond. After any other line it has a second, as long as join-traces waits.
+# Prose has a millisecond after prose or a logger's indented line. After any other line it has a second, as long as join-traces waits.
 # A line in several parts gets no copy. No line would take it, and its attributes would keep the whole first part in memory.
 - id: set-deadline
   type: router
@@ -23,7 +29,10 @@ No line waits here, and one that finds no deadline is in time. Takes the test fo
     - expr: {{ printf `%s && %s` . $isOnePart | quote }}
       attributes:
         line: {{ printf `EXPR(%s + string(%s + 1))` $file $number | quote }}
-        deadline: {{ printf `EXPR(" " + attributes["log.iostream"] + " " + string(timestamp.UnixMicro() + (%s ? 1000 : 1000000)))` $isProse | quote }}
+        deadline: >-
+          EXPR("\n" + attributes["log.iostream"] + "\n" + string(timestamp.UnixMicro()) +
+          ({{ $isExempt }} ? "\n1000000\n" + body[-1:] : {{ $isLogged }} ? "\n1000\nlogged" :
+          ({{ $isProse }} ? "\n1000\n" : "\n1000000\n") + body[-1:]))
         is_copy: "true"
       output: clear-deadline-copy
 # The copy stays in memory if its line is the last.
@@ -47,20 +56,59 @@ No line waits here, and one that finds no deadline is in time. Takes the test fo
   max_sources: 100000
   force_flush_period: 1m
 # Drops the copies that no line has taken. After a rotation, the former file's last deadline may precede the right one.
+# Prose without a deadline is in time. An event that begins a record is over a second late, so join-python-trace does not join it again.
 - id: compare-deadline
   type: router
   routes:
     - expr: attributes.is_copy == nil
       attributes:
         overdue: >-
-          EXPR({{ $isProse }} && attributes.deadline != "" && split(attributes.deadline, " ")[-2] == attributes["log.iostream"] ?
-          string(max(0, timestamp.UnixMicro() - int(split(attributes.deadline, " ")[-1]))) : "0")
+          EXPR({{ $isExempt }} ? "0" : (
+          let isEvent = body matches `^({{ values $events | sortAlpha | join "|" }})`;
+          !isEvent && !({{ $isProse }}) ? "0" : (
+          let deadline = split(attributes.deadline, "\n");
+          let isKnown = len(deadline) > 4 && deadline[-4] == attributes["log.iostream"];
+          let gap = isKnown ? timestamp.UnixMicro() - int(deadline[-3]) : 0;
+          let before = deadline[-1];
+          let isLogged = isEvent && {{ $isLogged }};
+          isEvent ? ({{ include "distributed-logger.eventBeginsRecord" $events }} ? "1000001" : "0") :
+          isKnown ? string(max(0, gap - int(deadline[-2]))) : "0")))
       output: name-as-unrotated
 {{- end -}}
 
-{{/* The indented lines that begin a record at any time: a short level, a date and time, a request, or an exception. .NET indents its messages by six. */}}
-{{- define "distributed-logger.indentedEvent" -}}
+{{/*
+The patterns of indented lines that may be events, as JSON. .NET indents its messages by six.
+- logged: a logger's whole line, such as those of Rich, Koa and Next.js. A busy program writes several within microseconds.
+- level, exception, detail: these are as common inside a report.
+*/}}
+{{- define "distributed-logger.indentedEvents" -}}
 {{- $time := `\[?\d{4}[-/]\d\d[-/]\d\d[ T]\d\d:\S+ ` -}}
-{{- $request := `([<>=x-]{2,3} )?(GET|HEAD|POST|PUT|PATCH|DELETE|OPTIONS) /` -}}
-{{- printf ` +(INFO|WARN) | {1,4}(%s|%s)| {1,2}(([A-Z]\w*)?Error|panic): \w` $time $request -}}
+{{- $request := `(GET|HEAD|POST|PUT|PATCH|DELETE|OPTIONS) /` -}}
+{{- $levels := `(DEBUG|WARNING|ERROR|CRITICAL|FATAL)` -}}
+{{- $ofRich := printf ` {5,}(%s |CRITICAL) +[^ =]` $levels -}}
+{{- $ofServers := printf ` {1,4}([<>=x-]{2,3} %s|%s\S* \d{3} (in )?[\d.]+ ?m?s|%s+\[?(INFO|WARN|%s))` $request $request $time $levels -}}
+{{- $events := dict "logged" (printf ` +(INFO|WARN) |%s|%s` $ofRich $ofServers) -}}
+{{- $_ := set $events "level" (printf ` +%s:? +[^ =]` $levels) -}}
+{{- $_ := set $events "exception" ` {1,2}(([A-Z]\w*)?Error|panic): \w` -}}
+{{- $_ := set $events "detail" (printf ` {1,4}(%s|%s)` $time $request) -}}
+{{- toJson $events -}}
+{{- end -}}
+
+{{/*
+Whether such a line begins a record, as a part of compare-deadline. Takes the patterns. The cases are, in this order:
+- Without a deadline there is only the text. Node indents an error by one space if it follows a line break in its report.
+- A line that ends with a colon, a comma or a bracket announces more. Only a logger's line must then come at once.
+- Any other event that comes after a millisecond was written separately.
+- A burst has the same times as one write. Only a logger's line, a level after one, and the empty line before an exception of Koa or chi divide it.
+*/}}
+{{- define "distributed-logger.eventBeginsRecord" -}}
+{{- $isException := printf "body matches `^%s`" .exception -}}
+{{- $isOfNode := "body matches `^ ([A-Z]\\w*)?Error: `" -}}
+{{- $cases := list
+  (printf "!isKnown ? !(%s)" $isOfNode)
+  "before in [`:`, `,`, `[`] ? gap > (isLogged ? 1000 : 1000000)"
+  "gap > 1000 ? true"
+  (printf "isLogged || before == `logged` && body matches `^%s` || len(before) == 0 && %s && !(%s)" .level $isException $isOfNode)
+-}}
+({{ join " : " $cases }})
 {{- end -}}

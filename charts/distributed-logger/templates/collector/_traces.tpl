@@ -10,10 +10,10 @@ The patterns end with \z, since the Collector expands dollar signs.
 {{- $python := list $chain `(future|task|handle): <` `(Current t|T)hread 0x` `Extension modules: ` `> File "` -}}
 {{- $go := list `goroutine \d+ .*\]:\z` `\[signal SIG` `(panic|[\w/%-]+\.\S+)\((0x|\{|\.\.\.|\)).*\z` `created by \S+\.` `\.\.\.\d+ frames elided` -}}
 {{- $rust := list `stack backtrace:\z` `note: .*RUST_BACKTRACE` `fatal runtime error: stack overflow` -}}
-{{- $node := list `[\]}]\z` `(\x1b\[[\d;]*m)+ +at ` `Node\.js v\d` `Require stack:\z` `- /\S+\.[cm]?[jt]s\z` `Emitted 'error' event` `-+ Native stack trace` `\d+: 0x[\da-f]{6}` -}}
+{{- $node := list `[\]}]\z` `Node\.js v\d` `Require stack:\z` `- /\S+\.[cm]?[jt]s\z` `Emitted 'error' event` `-+ Native stack trace` `\d+: 0x[\da-f]{6}` -}}
+{{- $coloredFrame := `(\x1b\[[\d;]*m)+ +at ` -}}
 {{- $dotnet := list `--- End of ` -}}
 {{- $php := list `Stack trace:\z` `#\d+ (/\S+\(\d+\): |\[internal function\]|\{main\})` -}}
-{{- $event := include "distributed-logger.indentedEvent" . -}}
 {{- $stamp := `\x{fdd1}\d{1,19} ` -}}
 {{ include "distributed-logger.overdueOperators" $isText }}
 # The end of a rotated file continues the record that waits under its former name, and must not overtake that. Compressed files stay
@@ -32,14 +32,14 @@ The patterns end with \z, since the Collector expands dollar signs.
   field: body
   value: 'EXPR(body == "" ? "\ufdd2" : "\ufdd1" + string(timestamp.UnixNano()) + " " + body)'
 # Indented lines that are in time, empty lines and the lines above continue a record.
-# The first test only spares the usual lines the second.
+# White space and escape codes sort before "!". The test for a date only spares the usual lines the last one.
 - id: join-traces
   type: recombine
   if: {{ quote $isText }}
   is_first_entry: >-
+    body < "!" ? attributes.overdue != "0" || body not matches `^(\s|{{ $coloredFrame }})` :
     body matches `^(\d{4}[-/]\d\d[-/]\d\d[ T]\d\d:|[IWEF]\d{4} )` ||
-    body not matches `^(\s|\x{fdd2}|{{ concat $java $python $go $rust $node $dotnet $php | join "|" }})` ||
-    attributes.overdue != "0" || body matches `^({{ $event }})`
+    body not matches `^(\x{fdd2}|{{ concat $java $python $go $rust $node $dotnet $php | join "|" }})`
   combine_field: body
   force_flush_period: 1s
   max_log_size: 128KiB
@@ -72,7 +72,7 @@ The patterns end with \z, since the Collector expands dollar signs.
   is_first_entry: >-
     attributes.overdue == "0" ?
     body != "" && body not matches `^(\x{fdd1}|\t| +at |{{ join "|" $java }})` :
-    int(attributes.overdue) > 1e6 || body not matches `\n\s+at ` || body matches `^({{ $event }})`
+    int(attributes.overdue) > 1e6 || body not matches `\n\s+at `
   combine_field: body
   force_flush_period: 1500ms
   max_log_size: 128KiB
