@@ -292,7 +292,11 @@ export class Bucket implements OldRecords {
     const head = await this.#reader.backup(pointer);
     const horizon = erasure ? head : horizonOf(head, replicated.time.certainMs(), this.#parts.historyMs());
     if (horizon === null || (!erasure && horizon.key === this.#swept.horizon)) return;
-    if ((await hasRival(this.#parts)) && this.#leads) return await this.#saver.takeFolder();
+    if (await hasRival(this.#parts)) {
+      // A leader that was deposed meanwhile cannot take another folder, but must not sweep this one either.
+      if (this.#leads) await this.#saver.takeFolder();
+      return;
+    }
     const { damage, missing, ...swept } = erasure
       ? await sweepErased({ stores, url: pointer.url, head }, erasure)
       : await sweep(stores, pointer.url, head, horizon.key);

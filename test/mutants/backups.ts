@@ -110,8 +110,8 @@ const LAST_COPY: Faults = {
   ],
   'the sweep deletes the objects of a rival': [
     BUCKET,
-    '(await hasRival(this.#parts)) && this.#leads',
-    'false',
+    'if (await hasRival(this.#parts))',
+    'if (false)',
     jobs,
   ],
   'a volume drops records that the bucket has lost': [

@@ -7,14 +7,15 @@ import { sweep } from '../../../src/bucket/sweep.ts';
 import { LoggerError } from '../../../src/errors.ts';
 import { DEFAULT_PLACE } from '../../../src/log/index.ts';
 import { URL } from '../../support/bucket-leader.ts';
+import { MemoryBucket } from '../../support/memory-bucket.ts';
 import { savedLog } from '../../support/saved-log.ts';
 
 const LARGE = 'large'.padEnd(300_000);
 const HOUR_MS = 3_600_000;
 
 /** Two backups, of which the history needs only the second. */
-async function twiceSaved() {
-  const saved = await savedLog();
+async function twiceSaved(memory = new MemoryBucket()) {
+  const saved = await savedLog({}, memory);
   saved.append(LARGE);
   const old = await saved.save();
   await saved.command({ startAt: { ...DEFAULT_PLACE, offset: 1 } });
@@ -83,6 +84,62 @@ for (const job of ['backUpIfDue', 'sweep'])
     assert.notEqual(log.tables.committed.bucket.folder, folder);
     assert.deepEqual([...memory.objects.keys()], before);
   });
+
+const DEPOSALS = {
+  'is deposed': (role) => ({ ...role, kind: 'follower' }),
+  'is deposed and elected again': (role) => ({ ...role, epoch: role.epoch + 2 }),
+};
+
+/** Runs a job once for each of its calls to the bucket, and changes the role during that call. Yields the log and what it had before. */
+async function* deposedInEachCall(job: string, roleAfter, prepare = async (_saved) => {}) {
+  for (let deposedIn = 1; ; deposedIn += 1) {
+    const memory = new MemoryBucket();
+    const { stores } = memory;
+    let onCall = () => {};
+    memory.stores = (url) =>
+      new Proxy(stores(url), {
+        get(store, name) {
+          if (typeof store[name] === 'function') onCall();
+          return store[name];
+        },
+      });
+    const saved = await twiceSaved(memory);
+    await prepare(saved);
+    saved.append('due');
+    saved.clock.ms += HOUR_MS;
+    const { replicated } = saved.parts;
+    const before = { end: saved.log.end, keys: [...memory.objects.keys()] };
+    let calls = 0;
+    onCall = () => {
+      calls += 1;
+      if (calls === deposedIn) replicated.role = roleAfter(replicated.role);
+    };
+    await saved[job]().catch((error) => assert.equal(error.code, 'not-leader'));
+    if (calls < deposedIn) return assert.ok(deposedIn > 2, 'the job calls the bucket');
+    yield { ...saved, before, when: `in call ${deposedIn}` };
+  }
+}
+
+/** A backup of a copy of the log, which has left it after the first backup and still needs the objects of that one. */
+async function addRival({ log, memory, old }) {
+  const key = backupKey(log.tables.committed.bucket.folder, newStamp(9, 1, 'ffffff'));
+  await memory.stores(URL).put(key, await encodeBackup({ ...old, key, parent: old.key, offset: 1000 }));
+}
+
+for (const [what, roleAfter] of Object.entries(DEPOSALS)) {
+  test(`a leader that ${what} during any call of a backup does not name that backup in the log`, async () => {
+    for await (const { log, before, when } of deposedInEachCall('backUpIfDue', roleAfter))
+      assert.equal(log.end, before.end, when);
+  });
+
+  for (const job of ['backUpIfDue', 'sweep'])
+    test(`${job}: a leader that ${what} while it finds a rival changes nothing in that folder`, async () => {
+      for await (const { memory, log, parts, before, when } of deposedInEachCall(job, roleAfter, addRival)) {
+        assert.deepEqual([...memory.objects.keys()], before.keys, when);
+        if (parts.replicated.role.kind === 'follower') assert.equal(log.end, before.end, when);
+      }
+    });
+}
 
 test('the leader sweeps what the history does not need', async () => {
   const { sweep, backups, head } = await twiceSaved();
