@@ -10,8 +10,10 @@ import { BUCKET_INDEX_MUTANTS } from './bucket-index.ts';
 import { BUDGET_MUTANTS } from './budgets.ts';
 import { CLEANER_MUTANTS } from './cleaner.ts';
 import { COVERAGE_MUTANTS } from './coverage.ts';
+import { DEPOSED_MUTANTS } from './deposed.ts';
 import { EMBEDDED_MUTANTS } from './embedded.ts';
 import { ERASURE_MUTANTS } from './erasure.ts';
+import { EXPIRY_MUTANTS } from './expiry.ts';
 import { KEEPING_MUTANTS } from './keeping.ts';
 import { MERGED_DAYS_MUTANTS } from './merged-days.ts';
 import { MERGING_MUTANTS } from './merging.ts';
@@ -425,6 +427,8 @@ export const SOURCE_MUTANTS: Readonly<Record<string, SourceMutant>> = {
   ...WIRING_MUTANTS,
   ...ACCESS_MUTANTS,
   ...OWNER_MUTANTS,
+  ...EXPIRY_MUTANTS,
+  ...DEPOSED_MUTANTS,
   ...SCAN_MUTANTS,
   ...AUDIT_MUTANTS,
   ...INDEX_MUTANTS,

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { EventEmitter, once } from 'node:events';
 import { test } from 'node:test';
 import { Readers } from '../../../src/api/reading/readers.ts';
+import { CHANGES, COUNTS, FIELDS, PATTERNS, STATS, VALUES } from '../../../src/api/search/operations.ts';
 import { claimOf, PausedSearches } from '../../../src/api/search/paused.ts';
 import { SearchRun } from '../../../src/api/search/run.ts';
 import { LogClient } from '../../../src/client/index.ts';
@@ -12,10 +13,11 @@ import { LONG_SEARCHES, PAUSED_SEARCHES } from '../../../src/lib/queues.ts';
 import { continued } from '../../../src/page/continued.js';
 import { Tokens } from '../../../src/security/index.ts';
 import { startApi, until } from '../../support/api.ts';
+import { skippingTime } from '../../support/expiry.ts';
 import { ALWAYS, loggerOf, NEVER } from '../../support/search-engine.ts';
 import { ModelTopic } from '../../support/search-model.ts';
 import { appendTo } from '../../support/service.ts';
-import { testTwins } from '../../support/twins.ts';
+import { parametersOf, testTwins } from '../../support/twins.ts';
 
 const CURSOR = '0'.repeat(36);
 
@@ -116,11 +118,22 @@ test('a slice that outlasts its request is taken by the next one', async (t) => 
 });
 
 function claimFor({ url = '', caller, topicId, sinceMs, zone, erasedBelow, keysErasedBy, ...query }) {
-  const topic = new ModelTopic(1, topicId);
-  Object.assign(topic.partition(0), { erasedBelow, keysErasedBy }).settings.given = {
+  // A topic that is created again has the same name. The twins differ in the last partition of their last topic.
+  const topic = Object.assign(new ModelTopic(2), { topicId });
+  Object.assign(topic.partition(1), { erasedBelow, keysErasedBy }).settings.given = {
     'search.timezone': zone,
   };
-  return claimOf({ url, query }, { caller, topics: [topic], sinceMsOf: () => sinceMs });
+  const topics = [new ModelTopic(1, 'common'), topic];
+  return claimOf(
+    { url, query },
+    { caller, topics, sinceMsOf: (name) => (name === topic.name ? sinceMs : 0) },
+  );
+}
+
+async function continues(first, second): Promise<boolean> {
+  const paused = new PausedSearches();
+  paused.pause(await claimFor(first), { run: new DisposableStack() });
+  return paused.resume(await claimFor(second)) !== null;
 }
 
 testTwins(
@@ -147,12 +160,42 @@ testTwins(
     q: 'b',
     cursor: '1'.repeat(36),
   },
-  async (first, second) => {
-    const paused = new PausedSearches();
-    paused.pause(await claimFor(first), { run: new DisposableStack() });
-    return paused.resume(await claimFor({ ...second, timeout: '2s' })) !== null;
-  },
+  continues,
+  { ignored: { timeout: '2s' } },
 );
+
+for (const route of [COUNTS, VALUES, STATS, FIELDS, PATTERNS, CHANGES]) {
+  const names = parametersOf(route).filter((name) => name !== 'cursor' && name !== 'timeout');
+  const allAre = (value) => Object.fromEntries(names.map((name) => [name, value]));
+  testTwins(
+    `the parameters of a paused ${route.operationId}`,
+    { ...allAre('1'), cursor: CURSOR },
+    allAre('2'),
+    continues,
+  );
+}
+
+test('a paused aggregation is closed when nobody continues it in time, or when another replaces it', (t) => {
+  const skip = skippingTime(t);
+  const paused = new PausedSearches();
+  const [replaced, left, taken] = ['a', 'a', 'b'].map((key) => {
+    const run = new DisposableStack();
+    paused.pause({ key, topics: [] }, { run });
+    return run;
+  });
+  assert.deepEqual([replaced.disposed, left.disposed], [true, false]);
+  skip(PAUSED_SEARCHES.keptMs / 10);
+  assert.equal(paused.resume({ key: 'b', topics: [] }).run, taken);
+  skip(PAUSED_SEARCHES.keptMs);
+  assert.deepEqual([left.disposed, taken.disposed], [true, false]);
+});
+
+test('a paused aggregation that has lost one of its topics is closed', () => {
+  const paused = new PausedSearches();
+  const run = new DisposableStack();
+  paused.pause({ key: 'a', topics: ['kept', 'lost'] }, { run });
+  assert.deepEqual([paused.resume({ key: 'a', topics: ['kept'] }), run.disposed], [null, true]);
+});
 
 test('only so many aggregations are kept, and each is continued once', () => {
   const paused = new PausedSearches();

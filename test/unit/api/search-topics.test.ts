@@ -47,6 +47,27 @@ test('a cursor waits for a topic that this logger does not have yet, and passes 
   assert.equal(rowsOf(await get(path))[0].value, 'pods.new');
 });
 
+test('a cursor does not continue in a new topic that has the name of a deleted one', async (t) => {
+  const { url, service, get } = await start(t, []);
+  const create = async (lines) => {
+    await service.topics.create('pods.shop');
+    await send(`${url}/api/v1/topics/pods.shop/lines`, { body: lines.join('\n') });
+  };
+  await create(['old 1', 'old 2', 'old 3']);
+  const paths = ['topics/pods.shop/search?order=oldest', 'search?topic=pods*&order=oldest'];
+  const continued = [];
+  for (const path of paths)
+    continued.push(`${path}&cursor=${rowsOf(await get(`${path}&limit=2`)).at(-1).end.cursor}`);
+  await service.topics.delete('pods.shop');
+  await create(['new 1', 'new 2', 'new 3']);
+  assertProblem(await get(continued[0]), 'invalid-request');
+  const rows = rowsOf(await get(continued[1])).slice(0, -1);
+  assert.deepEqual(
+    rows.map(({ value }) => value),
+    ['new 1', 'new 2', 'new 3'],
+  );
+});
+
 test('a follower without a leader refuses a cursor with a topic or a time that it does not know', async (t) => {
   const { logger, get } = await start(t, ['pods.old']);
   logger.catchUp = 'unsure';

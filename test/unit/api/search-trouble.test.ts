@@ -1,10 +1,15 @@
 // GET /search/trouble: its parameters, and when callers share an answer.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { LRUCache } from 'lru-cache';
 import { SearchRun } from '../../../src/api/search/run.ts';
+import { TROUBLE_PARAMETERS } from '../../../src/contract/trouble.ts';
+import { LoggerError } from '../../../src/errors.ts';
 import { Searches } from '../../../src/search/index.ts';
 import { Tokens } from '../../../src/security/index.ts';
 import { send, startApi } from '../../support/api.ts';
+import { skippingTime } from '../../support/expiry.ts';
 import { PodStory, storyRequestOf } from '../../support/pod-story.ts';
 import { TestLogger } from '../../support/test-logger.ts';
 
@@ -37,6 +42,34 @@ test('callers who accept an older answer share one search, and others get a new 
   await crash('mailer');
   assert.equal((await ask('')).troubleCount, 2);
   assert.equal((await ask('maxAge=30s&q=workload:cart')).troubleCount, 1);
+});
+
+test('an answer is not shared beyond the age that a caller accepts', async (t) => {
+  const { crash, ask } = await setUp(t);
+  await ask('maxAge=30s');
+  await crash('mailer');
+  await sleep(10);
+  assert.equal((await ask('maxAge=5ms')).troubleCount, 2);
+});
+
+test('a shared answer is released once it is too old for any caller', async (t) => {
+  const { ask } = await setUp(t);
+  const { mock } = t.mock.method(LRUCache.prototype, 'set');
+  const skip = skippingTime(t);
+  await ask('');
+  const cache = mock.calls.find(({ arguments: [, value] }) => value.answer !== undefined).this;
+  assert.equal(cache.size, 1);
+  skip(TROUBLE_PARAMETERS.maxAgeMs + 1000);
+  assert.equal(cache.size, 0);
+  t.mock.reset();
+});
+
+test('a search that has failed is not shared', async (t) => {
+  const { ask } = await setUp(t);
+  const refuse = () => Promise.reject(new LoggerError('too-many-requests'));
+  t.mock.method(Searches.prototype, 'open', refuse, { times: 1 });
+  assert.equal((await ask('maxAge=30s')).code, 'too-many-requests');
+  assert.notEqual((await ask('maxAge=30s')).code, 'too-many-requests');
 });
 
 test('a shared answer does not outlive its lines', async (t) => {

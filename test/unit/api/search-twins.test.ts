@@ -1,3 +1,4 @@
+import { TROUBLE } from '../../../src/api/search/operations.ts';
 import { troubleRequestOf } from '../../../src/api/search/request.ts';
 import { withSharedLines } from '../../../src/api/search/shared-lines.ts';
 import { answerKeyOf } from '../../../src/api/search/trouble.ts';
@@ -5,7 +6,7 @@ import { decodeCursor, encodeCursor } from '../../../src/search/index.ts';
 import { CURSOR_FORMS } from '../../support/cursor-forms.ts';
 import { ALWAYS, loggerOf } from '../../support/search-engine.ts';
 import { ModelTopic } from '../../support/search-model.ts';
-import { testTwins } from '../../support/twins.ts';
+import { parametersOf, testTwins } from '../../support/twins.ts';
 
 /** The twins differ in the last partition of their last topic. */
 function troubleKeyOf({ topicId, sinceMs, first, erasedBelow, keysErasedBy, selection, ...query }) {
@@ -47,6 +48,11 @@ testTwins(
     timeout: '6s',
   },
   async (first, second) => (await troubleKeyOf(first)) === (await troubleKeyOf(second)),
+  // `topic` and `consistency` only decide the scope, which is in the key.
+  {
+    declared: parametersOf(TROUBLE),
+    ignored: { maxAge: '5s', topic: 'pods.*', consistency: 'linearizable' },
+  },
 );
 
 /** That cache lives as long as the process, so each comparison has its own topics. */
@@ -56,7 +62,7 @@ async function findsSharedLines(
   { topicId, namespace, createdMs, commit },
   hasLines: boolean,
 ): Promise<boolean> {
-  const topic = new ModelTopic(1, `${topicId}-${comparisons}`);
+  const topic = Object.assign(new ModelTopic(1, `${topicId}-${comparisons}`), { name: 'pods' });
   const value = JSON.stringify({
     log: 'x',
     kubernetes: { namespace_name: hasLines ? namespace : 'other', pod_name: 'web' },

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { knownPods, notePod, reportOf } from '../../../src/events/pods.ts';
+import { skippingTime } from '../../support/expiry.ts';
 import { containerStatus, ended, FINISHED_AT, pod } from '../../support/kube-objects.ts';
 
 const RUNNING = { running: {} };
@@ -101,4 +102,16 @@ test("an Event stays in its own namespace, whichever object it names, and a node
   assert.deepEqual(placeOf('bank', vault), ['bank', 'vault']);
   assert.deepEqual(placeOf('shop', vault), ['shop', undefined]);
   assert.deepEqual(placeOf('default', { kind: 'Node', name: 'node-1' }), [undefined, undefined]);
+});
+
+test('a deleted pod is released after a minute, unless a new pod has taken its name', (t) => {
+  const skip = skippingTime(t);
+  const known = knownPods();
+  const note = (type, name) => notePod(known, { type, object: pod(name, []) });
+  for (const name of ['shop/gone', 'shop/db-0']) note('DELETED', name);
+  for (const name of ['shop/db-0', 'bank/gone']) note('ADDED', name);
+  skip(1000);
+  assert.equal(known.size, 3);
+  skip(60_000);
+  assert.deepEqual([known.size, [...known.keys()].sort()], [2, ['bank/gone', 'shop/db-0']]);
 });

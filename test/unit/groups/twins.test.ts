@@ -1,4 +1,6 @@
+import { Subscriptions } from '../../../src/groups/subscriptions.ts';
 import { GroupTable } from '../../../src/groups/table.ts';
+import { loopShare } from '../../../src/lib/loop-share.ts';
 import { testTwins } from '../../support/twins.ts';
 
 // A group's only offset, and a topic's only one, are stored without a map.
@@ -14,3 +16,20 @@ for (const earlier of [[], [{ topic: 'other' }], [{ topic: 'shop', partition: 9 
       return table.offset(second.group, second.topic, second.partition) !== null;
     },
   );
+
+const TOPICS = ['orders', 'refunds', 'pods.shop', 'pods.bank'].map((name) => ({
+  name,
+  id: name,
+  partitions: 1,
+}));
+
+testTwins(
+  "the topics of a group's members",
+  { topicNames: ['orders'], topicRegex: '.*shop' },
+  { topicNames: ['refunds'], topicRegex: '.*bank' },
+  async (...twins) => {
+    const subscriptions = new Subscriptions({ share: loopShare, topics: () => TOPICS });
+    const members = twins.map((twin, at) => ({ ...twin, id: `member-${at}`, target: [] }));
+    return (await subscriptions.topicsOf(members)).size === 2;
+  },
+);

@@ -202,6 +202,32 @@ test('a leader that no majority confirms lowers no epoch', async () => {
   assert.equal(a.keeper.state().inSync, false);
 });
 
+for (const [call, otherEpoch] of [
+  ['pods', 4],
+  ['confirmLeadership', 9],
+  ['patch', 4],
+])
+  test(`a leader that is deposed while it awaits ${call} sends no further patch`, async (t) => {
+    await using double = await cluster(['a', 'follower', 4], ['b', 'leader', otherEpoch]);
+    await using a = new Driven(double, 'a');
+    let view = null;
+    const depose = () => {
+      view ??= double.view();
+      a.keeper.follow(true);
+      return true;
+    };
+    if (call === 'confirmLeadership') Object.defineProperty(a, 'isConfirmed', { get: depose });
+    else {
+      const send = a.api[call].bind(a.api);
+      t.mock.method(a.api, call, (...given) => send(...given).finally(depose));
+    }
+    const { mock: reads } = t.mock.method(a.api, 'pods');
+    a.keeper.lead(5);
+    void a.keeper.start();
+    await until('it reads the pods as a follower', () => reads.callCount() > 1);
+    assert.deepEqual(double.view(), view);
+  });
+
 test('a change of role interrupts a patch without an answer, and no pod has two patches in progress', async () => {
   await using double = await cluster(['a']);
   await using a = new Driven(double, 'a');

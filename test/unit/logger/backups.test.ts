@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as code from '../../../src/bucket/index.ts';
+import { LoggerError } from '../../../src/errors.ts';
 import { Backups } from '../../../src/logger/backups.ts';
 import { leaderIn, URL } from '../../support/bucket-leader.ts';
 import { eventually } from '../../support/eventually.ts';
@@ -38,6 +39,18 @@ test('a backup on demand holds all that was committed, and is not made twice', a
   assert.equal((await made).url, `${URL}/${key}`);
   assert.equal((await backups.now()).url, `${URL}/${key}`);
   assert.ok(backups.wantedBelow <= log.tables.committed.bucket.savedBelow);
+});
+
+test('a backup on demand is refused if the leadership ends before or during the wait', async () => {
+  const { parts, log, append, backupsOf } = await savedLeader();
+  const confirmLeadership = () => Promise.reject(new LoggerError('not-leader'));
+  await assert.rejects(backupsOf({ ...parts.replicated, confirmLeadership }).now(), { code: 'not-leader' });
+  const backups = backupsOf(parts.replicated);
+  append('new');
+  const made = backups.now();
+  await eventually('it is wanted', () => backups.wantedBelow === log.end);
+  parts.replicated.role.kind = 'follower';
+  await assert.rejects(made, { code: 'not-leader' });
 });
 
 test('a follower may stop once its records are saved, but waits for all if the leader stops too', async () => {

@@ -168,6 +168,19 @@ test('what a reader finds out about a segment is void after its truncation', asy
   assert.deepEqual(await valuesOf(log, rare), expected);
 });
 
+test('the cached runs of a segment are not used after its truncation', async () => {
+  const { log, rare } = await mixedLog();
+  assert.deepEqual(await valuesOf(log, rare), RARE);
+  await log.truncate(2);
+  for (let record = 1; record < 400; record += 1)
+    log.append([nextBatch(log, { topic: record % 10 === 0 ? 1 : 0, values: [`${record} `.padEnd(1024)] })]);
+  await log.sync();
+  assert.deepEqual(
+    await valuesOf(log, rare),
+    Array.from({ length: 40 }, (_, index) => 10 * index),
+  );
+});
+
 test('a read of records that retention deletes meanwhile finds no damage', async () => {
   const { log, disk, rare } = await mixedLog();
   log.noteCommit(log.end);

@@ -30,6 +30,7 @@ function cluster(given = {}) {
     evict: true,
     fewerNodes: false,
     refusal: null,
+    onCall() {},
     ...given,
   };
   let now = 1e12;
@@ -38,13 +39,18 @@ function cluster(given = {}) {
   const keepers = new Map();
   const receivers = new Map();
   const api = {
-    pods: async (component) =>
-      [...world[component]].map((node, at) => {
+    async pods(component) {
+      world.onCall('pods');
+      return [...world[component]].map((node, at) => {
         const name = `${component}-${at}`;
         const revision = `${component}-${name === world.updated ? 'new' : 'old'}`;
         return { name, uid: name, node, revision, isUp: name !== world.down, createdMs: at, spec: {} };
-      }),
-    nodes: async () => world.nodes,
+      });
+    },
+    async nodes() {
+      world.onCall('nodes');
+      return world.nodes;
+    },
     async evict({ name }) {
       if (world.refusal) throw world.refusal;
       evicted.push(name);
@@ -62,7 +68,10 @@ function cluster(given = {}) {
       leads: () => world.leader === podName,
       leader: () => world.leader,
       isWhole: () => world.isWhole,
-      confirmWhole: async () => world.allAnswer,
+      async confirmWhole() {
+        world.onCall('confirmWhole');
+        return world.allAnswer;
+      },
     };
     const outputs = { out: { info() {}, warn() {} }, record: (event) => events.push(event) };
     const clocks = { nowMs: () => now, wallMs: () => now };
@@ -82,7 +91,7 @@ function cluster(given = {}) {
   };
   const critical = (pod = world.leader) => keepers.get(pod).criticalNodes;
   const lostSpread = async (pod) => keepers.get(pod).lostSpread('logger', await api.pods('logger'));
-  return { events, lostSpread, after, start, critical, warning: placementCheck(critical).find };
+  return { world, events, lostSpread, after, start, critical, warning: placementCheck(critical).find };
 }
 
 test('after a drain, both shared nodes are named at once, and the pods move one after the other', async () => {
@@ -117,6 +126,34 @@ for (const [obstacle, change] of Object.entries({
     await after(3);
     assert.deepEqual(await after(120, { logger: 'aba', ...change }), []);
     assert.match(warning(), /^Node a /);
+  });
+
+test('a leader evicts nothing if it is deposed during any call of the look that would evict', async () => {
+  for (const deposedIn of ['none', 'pods', 'nodes', 'confirmWhole']) {
+    const { world, after } = cluster();
+    await after(3);
+    assert.deepEqual(await after(15, { logger: 'aba' }), []);
+    const onCall = (call) => {
+      if (call === deposedIn) world.leader = 'logger-1';
+    };
+    assert.deepEqual(await after(3, { onCall }), deposedIn === 'none' ? ['logger-2'] : [], deposedIn);
+  }
+});
+
+for (const [interruption, change] of Object.entries({
+  'another leader': { leader: 'logger-1' },
+  'a pod that was down': { down: 'logger-1' },
+  'a crowding of other pods': { logger: 'abc', consul: 'abb' },
+}))
+  test(`after ${interruption}, the wait before an eviction begins again`, async () => {
+    const { after } = cluster();
+    const crowded = { logger: 'aba', consul: 'abc', leader: 'logger-0', down: '' };
+    await after(3);
+    assert.deepEqual(
+      [await after(15, crowded), await after(3, change), await after(15, crowded)],
+      [[], [], []],
+    );
+    assert.deepEqual(await after(3), ['logger-2']);
   });
 
 test('pods that were never spread are named, but not evicted', async () => {

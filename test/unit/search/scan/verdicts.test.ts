@@ -4,6 +4,8 @@ import { test } from 'node:test';
 import { queryRange } from '../../../../src/api/loki/answers.ts';
 import { forRows, NO, UNSURE, YES } from '../../../../src/search/filter/match-mask.ts';
 import { stateOf } from '../../../../src/search/index.ts';
+import { parseLogql } from '../../../../src/search/logql/parse.ts';
+import { planOf } from '../../../../src/search/logql/plan.ts';
 import { named, VerdictMemory } from '../../../../src/search/scan/verdicts.ts';
 import { askerOf, loggerOf, rows } from '../../../support/search-engine.ts';
 import { ModelTopic, START_MS } from '../../../support/search-model.ts';
@@ -117,6 +119,103 @@ test("Grafana's lines spare their volume the scan, but not another filter's", as
   assert.equal(await volumeOf(`{} !${filter}`), '48');
   assert.equal(await volumeOf(`{app="other"} |${filter}`), undefined);
   assert.equal(await volumeOf(`{} |${filter} | detected_level="fatal"`), undefined);
+});
+
+/** Whether the second plan gets the verdicts of the first. */
+function sharesVerdicts(first, second): boolean {
+  const memory = new VerdictMemory();
+  const block = { rows: 1 };
+  memory.of('', first.query)?.keep(block, YES);
+  return memory.of('', second.query)?.on(block) === YES;
+}
+
+/** For each field of a parsed query, another valid value. */
+const OTHER_VALUES = {
+  kind: (kind) => ({ and: 'or', or: 'and' })[kind],
+  name: (name) => `${name}2`,
+  operator: (operator) => (operator === '=' ? '!=' : '='),
+  value: (value) => `${value}2`,
+  isNegated: (isNegated) => !isNegated,
+  syntax: (syntax) => (syntax === 'text' ? 'expression' : 'text'),
+  texts: (text) => `${text}2`,
+  position: (position) => position + 1,
+};
+
+/** Yields each copy of `node` that differs in one value, or lacks one item of a list. */
+function* variationsOf(node, field = '') {
+  if (typeof node !== 'object') {
+    assert.ok(field in OTHER_VALUES, `${field} needs another value`);
+    const other = OTHER_VALUES[field](node);
+    if (other !== undefined) yield [field, other];
+    return;
+  }
+  const isList = Array.isArray(node);
+  for (const [key, child] of Object.entries(node)) {
+    if (isList && node.length > 1) yield [field, node.toSpliced(Number(key), 1)];
+    for (const [changed, other] of variationsOf(child, isList ? field : key))
+      yield [changed, isList ? node.with(Number(key), other) : { ...node, [key]: other }];
+  }
+}
+
+test('LogQL queries share verdicts only if they differ in nothing but positions', () => {
+  const query = parseLogql(
+    '{namespace="shop", pod=~"web.*"} |= "paid" or "sent" | container="app" !~ "x+" | node="a" or node="b"',
+  );
+  const fields = new Set();
+  for (const [field, twin] of variationsOf(query)) {
+    assert.equal(sharesVerdicts(planOf(query), planOf(twin)), field === 'position', JSON.stringify(twin));
+    fields.add(field);
+  }
+  assert.deepEqual(
+    Object.keys(OTHER_VALUES).filter((field) => !fields.has(field)),
+    [],
+  );
+});
+
+test('a LogQL query with a parser or a further condition neither gets nor leaves verdicts', () => {
+  const plan = (stages, options) => planOf(parseLogql(`{namespace="shop"} |= "paid" ${stages}`), options);
+  for (const other of [plan('| json'), plan('| logfmt | n > 1'), plan('', { first: () => false })])
+    assert.deepEqual([sharesVerdicts(plan(''), other), sharesVerdicts(other, other)], [false, false]);
+});
+
+test('LogQL queries that differ only in a selector or a label filter count their own lines', async () => {
+  const topic = new ModelTopic(1);
+  const records = Array.from({ length: 12 }, (_, n) => {
+    const kubernetes = { namespace_name: n % 4 === 0 ? 'shop' : 'bank', pod_name: 'web' };
+    return { value: JSON.stringify({ log: `n=${n % 3} id=${hash('md5', `${n}`)}`, kubernetes }) };
+  });
+  topic.append([{ partition: 0, laterMs: 1000, codec: 'none', records }]);
+  using logger = await indexed(topic);
+  const period = { start: `${START_MS}000000`, end: `${START_MS + 60_000}000000`, step: '60' };
+  const counts = [];
+  for (const [selector, filter] of [
+    ['{}', '| namespace="shop"'],
+    ['{}', '| namespace="bank"'],
+    ['{}', ''],
+    ['{namespace="shop"}', ''],
+    ['{namespace="bank"}', ''],
+  ]) {
+    const query = `sum(count_over_time(${selector} |~ \`${EXPRESSION}\` ${filter} [1m]))`;
+    const { data } = await askerOf(logger)(queryRange, { ...period, query });
+    counts.push(Number(data.result[0].values[0][1]));
+  }
+  assert.deepEqual(counts, [2, 6, 8, 2, 6]);
+});
+
+test('an output that counts a named group gets its values although another output has left verdicts', async () => {
+  const query = String.raw`/\w=(?<digit>[01]) \w/`;
+  const outputs = [rows(100), COUNTS, { kind: 'values', field: 'digit', limit: 5 }];
+  using logger = await indexed();
+  const answerTo = async (output) => {
+    const { hits, matches = hits.length, values } = await logger.search({ query, output });
+    return { matches, values: values?.map(({ value, count }) => `${value}: ${count}`) };
+  };
+  for (const first of outputs) {
+    logger.restart();
+    await answerTo(first);
+    assert.deepEqual(await answerTo(outputs[2]), { matches: 12, values: ['0: 6', '1: 6'] }, first.kind);
+    assert.equal((await answerTo(COUNTS)).matches, 12, first.kind);
+  }
 });
 
 test('a query that outgrows the memory keeps its first blocks, until others need the room', () => {

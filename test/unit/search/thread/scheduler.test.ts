@@ -2,8 +2,10 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { applicantOf } from '../../../../src/search/thread/engine.ts';
 import { Scheduler } from '../../../../src/search/thread/scheduler.ts';
+import { skippingTime } from '../../../support/expiry.ts';
 import { loggerOf, rows } from '../../../support/search-engine.ts';
 import { ModelTopic } from '../../../support/search-model.ts';
+import { testTwins } from '../../../support/twins.ts';
 
 const REFUSED = { code: 'too-many-requests', message: /long searches/ };
 const kindOf = (output, more = {}) => {
@@ -154,6 +156,35 @@ test('a continued search keeps its age', async () => {
     jobs.map(({ workMs }) => workMs),
     [3050, 0, 0],
   );
+});
+
+testTwins(
+  'the ages of continued searches',
+  { caller: 'ann', query: 'a', output: { kind: 'counts' } },
+  { caller: 'bob', query: 'b', output: { kind: 'values' } },
+  async (...twins) => {
+    const [first, second] = twins.map((request) => applicantOf({ ...request, isContinued: true }));
+    const { scheduler, work } = world();
+    const job = scheduler.open(first);
+    await work(job);
+    scheduler.close(job);
+    return scheduler.open(second).workMs > 0;
+  },
+);
+
+test('the age of a search is forgotten when it ends, or when nobody continues it', async (t) => {
+  const { scheduler, open, work } = world();
+  const jobs = ['ann', 'bob'].map((caller) => open(caller));
+  for (const job of jobs) await work(job);
+  const skip = skippingTime(t);
+  for (const job of jobs) scheduler.close(job);
+  const again = (caller) => open(caller, { isContinued: true });
+  const last = again('ann');
+  await scheduler.run(last, async () => ({ isDone: true }));
+  scheduler.close(last);
+  assert.deepEqual([again('ann').workMs, again('bob').workMs], [0, 50]);
+  skip(60_000);
+  assert.equal(again('bob').workMs, 0);
 });
 
 test('the turn passes on from a search that fails, is closed or waits for a bucket', async () => {
