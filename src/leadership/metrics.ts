@@ -103,13 +103,13 @@ export function leadershipGauges(
   });
   read(
     'label_wanted_leader',
-    '1 while the own pod should have the leader label; absent if labels are off',
+    '1 while this pod should have the leader label; absent if labels are off',
     () => {
       const { enabled, wanted } = label.state();
       return enabled ? bit(wanted === 'leader') : null;
     },
   );
-  read('label_observed_leader', '1 while the own pod had the leader label when it was last read', () => {
+  read('label_observed_leader', '1 while this pod had the leader label when it was last read', () => {
     const { enabled, observed } = label.state();
     return enabled && observed !== null ? bit(observed === 'leader') : null;
   });

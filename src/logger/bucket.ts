@@ -175,7 +175,7 @@ export function createBucketGauges(
   };
   gauge(
     'bucket_backup_age_seconds',
-    'For how long something committed has not been in the bucket; 0 if all is there',
+    'Age of the oldest committed data that is not in the bucket yet; 0 if there is none',
     ({ backupAgeMs }) => backupAgeMs && backupAgeMs / 1000,
   );
   gauge('bucket_backup_interval_seconds', 'DLOG_BUCKET_BACKUP_MS', () => backupMs / 1000);

@@ -1,4 +1,4 @@
-# Kafka's clients, inside and outside the Kubernetes cluster. external-dns makes a name for each logger's load balancer.
+# Kafka clients, inside and outside the Kubernetes cluster. external-dns makes a name for each logger's load balancer.
 kafka:
   enabled: true
   topic: logs

@@ -181,7 +181,7 @@ function groupGauges({ readEach }: Instruments, { groups }: GaugedParts): void {
   );
   readEach(
     'group_partition_lag_records',
-    `The shares of single partitions in those lags, for topics with several; only the ${LAGS_MAX} highest`,
+    `Consumer group lag per partition, for topics with several; only the ${LAGS_MAX} highest`,
     ['group', 'topic', 'partition'],
     async () =>
       (await highestLags())

@@ -87,17 +87,17 @@ const httpMetrics = ({ counter, gauge, histogram, tally }: Instruments) => ({
 });
 
 const kafkaInstruments = ({ counter, gauge, tally }: Instruments) => ({
-  kafkaRequests: tally('kafka_requests_total', "Requests in Kafka's protocol, by Kafka's names", [
+  kafkaRequests: tally('kafka_requests_total', 'Kafka protocol requests, by API name and error name', [
     'api',
     'error',
   ]),
-  kafkaBytes: tallyFromZero(
-    tally('kafka_bytes_total', "Bytes exchanged with Kafka's clients", ['direction']),
-    ['in', 'out'],
-  ),
-  kafkaConnections: gauge('kafka_connections', "Open connections of Kafka's clients"),
+  kafkaBytes: tallyFromZero(tally('kafka_bytes_total', 'Bytes exchanged with Kafka clients', ['direction']), [
+    'in',
+    'out',
+  ]),
+  kafkaConnections: gauge('kafka_connections', 'Open connections of Kafka clients'),
   kafkaClosed: beginAtZero(
-    counter('kafka_connections_closed_total', "Connections of Kafka's clients that ended", ['reason']),
+    counter('kafka_connections_closed_total', 'Closed connections of Kafka clients', ['reason']),
     CLOSE_REASONS,
   ),
 });

@@ -16,20 +16,22 @@ export function watchStalls(instruments: Instruments, arbiters: Arbiters, out: P
     ]);
   readEach(
     'stalled_clients',
-    'Clients that hold memory or a place, and have stopped sending or reading',
+    'Clients that hold memory or a request slot, and have stopped sending or reading',
     ['resource'],
     sums(({ stalledCount }) => stalledCount),
   );
   readEach(
     'waiting_requests',
-    'Requests that wait for memory or a place',
+    'Requests that wait for memory or a request slot',
     ['resource'],
     sums(({ waitingCount }) => waitingCount),
   );
   const evictions = beginAtZero(
-    counter('stalled_clients_evicted_total', 'Stalled clients whose memory or place was given to others', [
-      'resource',
-    ]),
+    counter(
+      'stalled_clients_evicted_total',
+      'Stalled clients that were disconnected to free memory or a request slot',
+      ['resource'],
+    ),
     resources,
   );
   const silences = counter(
