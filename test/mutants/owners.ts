@@ -69,7 +69,6 @@ export const OWNER_MUTANTS = {
     'topicNames',
   ]),
   ...withoutEach('cli/commands/logs-filters.ts', 'cli/commands/logs-filters', ['containerOf(record)']),
-  ...withoutEach('log/partitions/unpacked-reader.ts', 'log/tables/topics', ['version !== this.#version']),
   ...withoutEach('api/search/trouble.ts', 'api/search-twins', [
     '${topicId}',
     '${scope.sinceMsOf(name)}',

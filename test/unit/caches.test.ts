@@ -12,6 +12,7 @@ const CACHE = /\bnew (LRUCache|BoundedCache|BlockCache|Recent)\b/;
 const EXEMPT = {
   'src/api/ingest/repeats/senders.ts': 'its mutants are in repeats.ts',
   'src/log/partitions/partition-reader.ts': 'the key is the object of a pack',
+  'src/log/partitions/unpacked-reader.ts': 'the key is the object of a segment',
   'src/log/segments/reader.ts': 'the key is the object of a segment',
   'src/logger/agreements/default-topic.ts': 'the key is the id of a logger',
   'src/search/blocks/block.ts': 'the key is the head of a block',
