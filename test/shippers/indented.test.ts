@@ -99,6 +99,21 @@ test('indented lines keep their own records and times, unless they were written 
       '  Error: one\n      at f (/app/a.js:1:1)\n\n',
       '  Error: two\n      at f (/app/a.js:1:1)',
     ],
+    dated: [
+      '  2026-01-31T12:00:00.289898Z  INFO shop: paid\n    at src/main.rs:16\n',
+      '  2026-01-31T12:00:00.289899Z TRACE shop: sent\n    at src/main.rs:17\n',
+      ' 2026-01-31 12:00:00,123 - root - ERROR - no stock',
+      ' 2026-01-31 12:00:00 [main] ERROR no price',
+      ' 2026-01-31 12:00:00 error: no cart',
+      ' 2026-01-31 12:00:00 [warn] no name',
+    ],
+    // These only resemble the lines of Rich.
+    unpadded: [
+      'crit: Shop[0]\n      CRITICAL failure of the disk\n      System.IO.IOException: full\n         at Shop.Save()',
+      'fail: Shop[0]\n      ERROR  42 from the bank',
+      'summary of the scan\n      CRITICAL 3\n      HIGH     4\n      WARNING  9',
+      'query failed\n  SELECT id\n         ERROR   AS e\n  FROM t',
+    ],
     reports: REPORTS,
     'raw-0': ['starting', '    deeply indented', '', '\tat App.main(App.java:1)'],
   };

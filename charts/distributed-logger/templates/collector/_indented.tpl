@@ -85,8 +85,12 @@ The patterns of indented lines that may be events, as JSON. .NET indents its mes
 {{- $time := `\[?\d{4}[-/]\d\d[-/]\d\d[ T]\d\d:\S+ ` -}}
 {{- $request := `(GET|HEAD|POST|PUT|PATCH|DELETE|OPTIONS) /` -}}
 {{- $levels := `(DEBUG|WARNING|ERROR|CRITICAL|FATAL)` -}}
-{{- $ofRich := printf ` {5,}(%s |CRITICAL) +[^ =]` $levels -}}
-{{- $ofServers := printf ` {1,4}([<>=x-]{2,3} %s|%s\S* \d{3} (in )?[\d.]+ ?m?s|%s+\[?(INFO|WARN|%s))` $request $request $time $levels -}}
+{{- /* Rich leaves the column of a repeated time empty, and pads the level to eight characters. */ -}}
+{{- $ofRich := ` {9,}(DEBUG   |WARNING |ERROR   |CRITICAL) +[^ =]` -}}
+{{- /* A time zone, a thread or the logger's name may precede the level. A level in lower case is too common a word for that. */ -}}
+{{- $anyLevel := printf `(TRACE|INFO|WARN|%s)` $levels -}}
+{{- $dated := printf `%s+((\S+ +){0,4}\[?%s|\[?(?i:%s))` $time $anyLevel $anyLevel -}}
+{{- $ofServers := printf ` {1,4}([<>=x-]{2,3} %s|%s\S* \d{3} (in )?[\d.]+ ?m?s|%s)` $request $request $dated -}}
 {{- $events := dict "logged" (printf ` +(INFO|WARN) |%s|%s` $ofRich $ofServers) -}}
 {{- $_ := set $events "level" (printf ` +%s:? +[^ =]` $levels) -}}
 {{- $_ := set $events "exception" ` {1,2}(([A-Z]\w*)?Error|panic): \w` -}}
