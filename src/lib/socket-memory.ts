@@ -40,9 +40,10 @@ const PAUSE_FACTOR = 10;
 /** After such growth between two polls, the next one comes soon. */
 const GROWTH_BYTES = MiB;
 
-/** Closed sockets that keep their file descriptors, and how long each does without progress. */
+/** Closed sockets that keep their file descriptors. */
 const LINGERING_MAX = 2048;
-const LINGER_MS = 120_000;
+/** How long each does without progress. Linux itself waits over five minutes, so a shorter time would cut off responses. */
+const LINGER_MS = 600_000;
 
 /** Node publishes every TCP connection that this thread accepts or dials. */
 const CHANNELS = ['net.server.socket', 'net.client.socket'];
@@ -115,7 +116,7 @@ export class SocketMemory implements Disposable {
 
   [Symbol.dispose](): void {
     for (const channel of CHANNELS) unsubscribe(channel, this.#count);
-    for (const client of this.#lingering) if (client.isLingering) client.finish();
+    this.#finishLingering();
     clearTimeout(this.#timer);
     this.#dueMs = Number.NEGATIVE_INFINITY;
   }
@@ -259,6 +260,8 @@ export class SocketMemory implements Disposable {
       // Connections may have taken all file descriptors. Writes must not wait for a measurement that keeps failing.
       this.#boundBytes = 0;
       this.#forgetTables();
+      // Without a table, closed sockets would keep their descriptors forever, and those may be the ones that are missing.
+      this.#finishLingering();
     }
     this.#measuredMs = performance.now();
     this.#pauseMs = Math.min(POLL_MS, Math.max(FAST_POLL_MS, PAUSE_FACTOR * (this.#measuredMs - startMs)));
@@ -296,6 +299,11 @@ export class SocketMemory implements Disposable {
       if (client.queues.unsentBytes <= BACKLOG_MIN_BYTES) client.finish();
       else if (this.#tablesMs - client.takenMs > LINGER_MS) client.evict();
     }
+  }
+
+  /** Leaves the unsent data of all closed sockets to the kernel. */
+  #finishLingering(): void {
+    for (const client of this.#lingering) if (client.isLingering) client.finish();
   }
 
   #makeRoom(): void {

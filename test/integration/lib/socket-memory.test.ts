@@ -109,6 +109,19 @@ async function transfer({ client, served }: Pair, sizeBytes: number): Promise<vo
   assert.equal(await bytesUntilEnd(client), sizeBytes);
 }
 
+/** The result tells whether the socket's file descriptor is still open. */
+function watchDescriptor(socket: Socket): () => boolean {
+  const fd = tcpHandleOf(socket)?.fd as number;
+  const { ino } = fstatSync(fd);
+  return () => {
+    try {
+      return fstatSync(fd).ino === ino;
+    } catch {
+      return false;
+    }
+  };
+}
+
 test('without a memory limit, no socket is touched', () => {
   const budget = new MemoryBudget();
   budget.limitSockets(Number.POSITIVE_INFINITY);
@@ -152,15 +165,7 @@ describe('socket buffers under a memory limit', { skip: WITHOUT_TABLES }, () => 
       const { pairs, govern, tables } = await sceneOf(t, 2, SMALL, isTls);
       govern(pairs);
       for (const [at, { client, served }] of pairs.entries()) {
-        const fd = tcpHandleOf(served)?.fd as number;
-        const { ino } = fstatSync(fd);
-        const isOpen = (): boolean => {
-          try {
-            return fstatSync(fd).ino === ino;
-          } catch {
-            return false;
-          }
-        };
+        const isOpen = watchDescriptor(served);
         served.write(Buffer.alloc(MiB), () => (at === 0 ? served.destroy() : served.destroySoon()));
         await once(served, 'close');
         await tables(1);
@@ -227,6 +232,34 @@ describe('socket buffers under a memory limit', { skip: WITHOUT_TABLES }, () => 
     await tables(2);
     assert.ok(memory.heldBytes > 0 && memory.heldBytes <= MiB, `${memory.heldBytes} bytes`);
     assert.deepEqual(evictions, []);
+  });
+
+  test('a reader may pause after the close for as long as the kernel would wait, but not forever', async (t) => {
+    const { pairs, govern, tables } = await sceneOf(t, 2, SMALL);
+    const [paused, gone] = pairs as [Pair, Pair];
+    const isOpen = watchDescriptor(gone.served);
+    govern(pairs);
+    for (const { served } of pairs) pour(served, MiB, () => served.destroySoon());
+    await until('both are closed', () => pairs.every(({ served }) => served.closed));
+    await tables(1);
+    const now = performance.now.bind(performance);
+    let skippedMs = 6 * 60_000;
+    t.mock.method(performance, 'now', () => now() + skippedMs);
+    await tables(1);
+    assert.equal(await bytesUntilEnd(paused.client), MiB);
+    skippedMs *= 2;
+    await until('the other descriptor is closed', () => !isOpen());
+  });
+
+  test('a closed socket frees its descriptor and loses no data while the tables cannot be read', async (t) => {
+    const { pairs, govern, state } = await sceneOf(t, 1, SMALL);
+    const [{ client, served }] = pairs as [Pair];
+    const isOpen = watchDescriptor(served);
+    govern(pairs);
+    state.isBroken = true;
+    pour(served, MiB, () => served.destroySoon());
+    await until('the descriptor is closed', () => !isOpen());
+    assert.equal(await bytesUntilEnd(client), MiB);
   });
 
   test('writes do not wait while the tables cannot be read', async (t) => {
