@@ -169,6 +169,21 @@ test("with ACLs, a server rejoins with a recovery token, which is the user's if 
   }
 });
 
+test('the recovery token is found in every form of the acl block that Consul accepts, and may have any character', async (t) => {
+  const variables = { PEER_1: peer('logs/distributed-logger', '10.0.0.1') };
+  const token = "a'b$$c$(POD_IP)";
+  const forms = [
+    [null, ''],
+    [[{ tokens: [{ agent_recovery: token }] }], token],
+  ];
+  for (const [acl, expected] of forms) {
+    const { requests } = await rejoin(t, { extraConfig: { acl } }, variables);
+    assert.equal(/X-Consul-Token: (\S*)/.exec(requests[0])[1], expected);
+  }
+  const { command } = await podOf(t, { extraConfig: { acl: { tokens: { agent_recovery: token } } } });
+  assert.doesNotMatch(command.join(' '), /\$[$(]/, 'Kubernetes would expand it');
+});
+
 test('a server reads the files that -config-dir would, in its order, except the one for older pods', async (t) => {
   const { command, args, data, exec } = await podOf(t, { replicas: 1 });
   const config = join(data, '../config');

@@ -18,15 +18,22 @@ release in its node metadata, and the loop joins only the exact address that res
 
 A server that has had no leader since its start may not have loaded any ACL token. Consul accepts the agent recovery token even then.
 That token is a digest of the management token, so all servers have the same one, and a wrong recipient does not learn the latter.
+A token in consul.extraConfig replaces it. Consul accepts each block there as an object or as a list of one object.
 
 The loop is not in the readiness probe, whose timeout is too short for unreachable servers. Kubernetes would turn $$ into $, hence ${$}.
 */}}
 {{- define "distributed-logger.consulRejoin" -}}
 release=$POD_NAMESPACE/{{ include "distributed-logger.fullname" . }}
 set -- "$@" "-node-meta=distributed-logger-release:$release"
-{{- $tokens := dig "acl" "tokens" dict (.Values.consul.extraConfig | default dict) | default dict }}
+{{- $tokens := .Values.consul.extraConfig | default dict }}
+{{- range $key := list "acl" "tokens" }}
+{{- $tokens = get $tokens $key | default dict }}
+{{- if kindIs "slice" $tokens }}
+{{- $tokens = first $tokens | default dict }}
+{{- end }}
+{{- end }}
 {{- with $tokens.agent_recovery | default $tokens.agent_master }}
-token={{ squote . }}
+token={{ regexReplaceAll `['$]` (toString .) `'\${0}'` | squote }}
 {{- else }}
 {{- if .Values.consul.acl.managementSecret.name }}
 token=`echo "agent recovery $CONSUL_HTTP_TOKEN" | sha256sum`
