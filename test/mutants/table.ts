@@ -29,6 +29,7 @@ import { SCRUB_MUTANTS } from './scrub.ts';
 import { INDEX_MUTANTS } from './search-index.ts';
 import { SERVICE_MUTANTS } from './service.ts';
 import { SEVERAL_TOPICS_MUTANTS } from './several-topics.ts';
+import { SOCKET_MUTANTS } from './sockets.ts';
 import { SPACE_MUTANTS } from './space.ts';
 import { STALL_MUTANTS } from './stalls.ts';
 import { WATCHER_MUTANTS } from './watcher.ts';
@@ -421,6 +422,7 @@ export const SOURCE_MUTANTS: Readonly<Record<string, SourceMutant>> = {
   ...PACK_MUTANTS,
   ...SPACE_MUTANTS,
   ...STALL_MUTANTS,
+  ...SOCKET_MUTANTS,
   ...PLACEMENT_MUTANTS,
   ...SEVERAL_TOPICS_MUTANTS,
   ...COVERAGE_MUTANTS,

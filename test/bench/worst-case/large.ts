@@ -12,6 +12,7 @@ import { produce } from './appends.ts';
 import { batchOf, withGzip, withZstd } from './batches.ts';
 import { ask, commitOf } from './groups.ts';
 import { fetching, spread } from './reads.ts';
+import { stored as storedLines } from './search.ts';
 import { many, manyTopics, type Send, type Target, type WorstCase } from './target.ts';
 
 const MiB = 1024 * 1024;
@@ -78,6 +79,49 @@ const reading = (name: string, kind: Kind, send: (target: Target, path: string) 
     crowd,
   );
 
+/** Each has a group for nearly every line. */
+const GROUPING = [
+  ['random', 'stats?field=ts&by=service&limit=100&buckets=100'],
+  ['messages', 'patterns?limit=100&buckets=100'],
+  ['random', 'values?field=service&limit=100'],
+] as const;
+const PRODUCES_MAX = 10;
+const CONTINUED_MAX_MS = 300_000;
+
+/** Follows the cursor to the end. With one from the first request on, the logger keeps the search between requests. */
+async function continued(target: Target, path: string): Promise<string> {
+  const endMs = performance.now() + CONTINUED_MAX_MS;
+  let cursor: string | undefined = crypto.randomUUID();
+  while (cursor && performance.now() < endMs)
+    ({ cursor } = await target.json<{ cursor?: string }>('GET', `${path}&timeout=1s&cursor=${cursor}`));
+  return cursor ? 'late' : 'finished';
+}
+
+/** Each client continues a search, and produces the largest batches until that has ended. */
+const CONTINUED_SEARCHES = large('continued-searches', 'finished+NONE', async (target) => {
+  const paths: string[] = [];
+  for (const [kind, route] of GROUPING) paths.push(`${await storedLines(target, kind)}/search/${route}`);
+  const send = produce(target, [[await topicFor(target, 'large'), BATCH_OF.plain()]]);
+  let client = 0;
+  return async () => {
+    let isSearching = true;
+    const search = continued(target, paths[client++ % paths.length] as string)
+      // A logger that is short of memory ends its searches. Other failures are faults.
+      .catch(({ message }) =>
+        message.includes('search-failed') ? 'search-failed' : Promise.reject(new Error(message)),
+      )
+      .finally(() => {
+        isSearching = false;
+      });
+    const produced = async (): Promise<string> => {
+      const outcomes = new Set<string>();
+      for (let count = 0; count < PRODUCES_MAX && isSearching; count += 1) outcomes.add(await send());
+      return [...outcomes].join('+');
+    };
+    return (await Promise.all([search, produced()])).join('+');
+  };
+});
+
 const names = (count = KAFKA_ELEMENTS_MAX): string[] => many(count, (index) => index.toString(36));
 const METADATA = { includeClusterAuthorizedOperations: false, includeTopicAuthorizedOperations: false };
 /** One topic takes an element too. */
@@ -85,6 +129,7 @@ const partitions = <T>(make: (index: number) => T): T[] => many(KAFKA_ELEMENTS_M
 
 export const LARGE_CASES: readonly WorstCase[] = [
   ...(['plain', 'gzip', 'snappy', 'records'] as const).map(producing),
+  CONTINUED_SEARCHES,
   large('produce-refused', 'MESSAGE_TOO_LARGE', (target) =>
     produce(target, [['large', Buffer.alloc(100 * MiB)]]),
   ),

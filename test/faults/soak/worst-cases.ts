@@ -72,21 +72,23 @@ async function sendCases(arena: Arena, cases: readonly WorstCase[]): Promise<voi
       const outcomes = await sendAll();
       return { outcomes, epoch: await aim() };
     }).finally(async () => containers.check(await arena.namespace.pods('')));
-    const peakMiB = memory.takePeakMiB();
+    const { peakMiB, socketsMiB } = memory.takePeaks();
     mostMiB = Math.max(mostMiB, peakMiB);
     const problems = wrongAnswers({ ...one, expects: one.expectsWithToken ?? one.expects }, runs).map(
       (problem) => `${one.name}: ${problem}`,
     );
+    // cgroup v1 does not end a container for its socket buffers.
+    if (peakMiB * 2 ** 20 >= LIMIT_BYTES) problems.push(`${one.name}: above the memory limit`);
     wrong.push(...problems);
     console.log(
       one.name.padEnd(NAME_CHARS),
-      `${peakMiB} MiB, epoch ${runs.crowd.epoch}`,
+      `${peakMiB} MiB, sockets up to ${socketsMiB} MiB, epoch ${runs.crowd.epoch}`,
       runs.usual.outcomes,
       ...problems,
     );
   }
   console.log(
-    `${cases.length} cases, at most ${mostMiB} MiB without the page cache; no container ran out of memory, or ended`,
+    `${cases.length} cases, at most ${mostMiB} MiB with sockets and without the page cache; no container ran out of memory, or ended`,
   );
   assert.deepEqual(wrong, []);
 }
