@@ -26,8 +26,8 @@ export type Stall = 'slow-reader' | 'slow-sender';
 export interface ClientOwner {
   /** False if the write must wait for `release`. */
   admits(client: ClientSocket, sizeBytes: number): boolean;
-  /** True if the closed socket may keep its file descriptor. */
-  keeps(client: ClientSocket): boolean;
+  /** True if the closed socket should keep its file descriptor. `backlogBytes` is an upper bound of its unsent data. */
+  keeps(client: ClientSocket, backlogBytes: number): boolean;
   forget(client: ClientSocket): void;
 }
 
@@ -167,11 +167,12 @@ export class ClientSocket implements Holder {
   }
 
   #close(done?: () => void): void {
-    const mayHaveBacklog = this.#acceptedBytes - this.#takenBytes > BACKLOG_MIN_BYTES;
+    const backlogBytes = this.#acceptedBytes - this.#takenBytes;
+    const mayHaveBacklog = backlogBytes > BACKLOG_MIN_BYTES;
     // The client cannot get its whole response any more.
     const isCutOff = this.handle.writeQueueSize > 0 || this.#waiting !== null;
     if (this.#state === 'evicted' || (mayHaveBacklog && isCutOff && this.canReset)) this.handle.reset(done);
-    else if (mayHaveBacklog && !isCutOff && !this.#socket.errored && this.#owner.keeps(this))
+    else if (mayHaveBacklog && !isCutOff && !this.#socket.errored && this.#owner.keeps(this, backlogBytes))
       return void this.#linger(done);
     else this.#closeHandle(done);
     this.#forget();

@@ -3,7 +3,7 @@
 //
 //   - Writes to clients are counted before the kernel gets them, because buffers fill faster than a poll would notice.
 //   - Above half of the room, a client that lags gets only as much as it has recently taken. Without room, large writes wait.
-//   - When the room is nearly full, stalled readers are disconnected, by the rule of arbiter.ts.
+//   - Stalled readers are disconnected, by the rule of arbiter.ts, if another client lacks room or the container nears its limit.
 //   - When the container is about to exceed its limit, the clients with the largest buffers are disconnected, senders included.
 //
 // Connections to other loggers and to the bucket count too, but never wait and are never closed.
@@ -16,8 +16,9 @@ import { SMALL_BYTES } from './queues.ts';
 import { type Kernel, type Queues, type TABLES, tcpHandleOf } from './socket-table.ts';
 
 const MiB = 1024 * 1024;
-/** The parts of the limit that the process and its buffers may fill: normally, and before any client may be disconnected. */
+/** The parts of the limit that the process and its buffers may fill before writes wait, stalled readers go, and any client may go. */
 const ROOM_PART = 0.7;
+const PRESSURE_PART = 0.85;
 const EXHAUSTED_PART = 0.92;
 /** Writes may fill this part of the room before they cause a measurement. */
 const UNMEASURED_PART = 3 / 4;
@@ -42,7 +43,9 @@ const GROWTH_BYTES = MiB;
 
 /** Closed sockets that keep their file descriptors. */
 const LINGERING_MAX = 2048;
-/** How long each does without progress. Linux itself waits over five minutes, so a shorter time would cut off responses. */
+/** A connection that closes after at most this much is left to the kernel, unless the machine's buffers are large. */
+const SHORT_RESPONSE_BYTES = 256 * 1024;
+/** How long a closed socket may go without progress. Linux itself waits over five minutes, so a shorter time would cut off responses. */
 const LINGER_MS = 600_000;
 
 /** Node publishes every TCP connection that this thread accepts or dials. */
@@ -136,8 +139,10 @@ export class SocketMemory implements Disposable {
       this.#pollSoon();
       return false;
     },
-    keeps: (client) => {
+    keeps: (client, backlogBytes) => {
       if (this.#lingering.size >= LINGERING_MAX) return false;
+      // Watching every short connection would cost more than serving it. The machine's total bounds what such connections leave behind.
+      if (backlogBytes <= SHORT_RESPONSE_BYTES && !this.#machineHolds(RESERVE_BYTES)) return false;
       this.#lingering.add(client);
       if (this.#lingering.size >= LINGERING_MAX / 4) this.#pollSoon();
       return true;
@@ -156,6 +161,20 @@ export class SocketMemory implements Disposable {
 
   get #roomBytes(): number {
     return Math.max(2 * RESERVE_BYTES, ROOM_PART * this.#options.limitBytes - this.#residentBytes);
+  }
+
+  /** What stalled readers may keep while no other client lacks room. */
+  get #toleratedBytes(): number {
+    return Math.max(RESERVE_BYTES, PRESSURE_PART * this.#options.limitBytes - this.#residentBytes);
+  }
+
+  /** False also if no file descriptor is free to find out. */
+  #machineHolds(sizeBytes: number): boolean {
+    try {
+      return this.#options.kernel.machineBytes() >= sizeBytes;
+    } catch {
+      return false;
+    }
   }
 
   get #isCrowded(): boolean {
@@ -185,8 +204,9 @@ export class SocketMemory implements Disposable {
     if (!keepsUp && this.#tablesMs - client.laggedMs < LAGGING_MS) return false;
     const totalBytes = this.#boundBytes + this.#addedBytes;
     if (totalBytes < this.#roomBytes) return true;
+    if (keepsUp && totalBytes < this.#restingBytes + RESERVE_BYTES) return true;
     this.#lacksRoom = true;
-    return keepsUp && totalBytes < this.#restingBytes + RESERVE_BYTES;
+    return false;
   }
 
   readonly #pollSoon = (): void => this.#pollWithin(this.#pauseMs);
@@ -224,7 +244,7 @@ export class SocketMemory implements Disposable {
       if (movedBytes === null || nowMs - takenMs < STALL_MS) return false;
     if (!this.#readSizes()) return false;
     const grownBytes = Math.max(this.#addedBytes, this.#machineBytes - this.#measuredMachineBytes);
-    return this.#boundBytes + grownBytes < this.#roomBytes - RESERVE_BYTES;
+    return this.#boundBytes + grownBytes < this.#toleratedBytes;
   }
 
   /** False if no file descriptor is free. */
@@ -307,10 +327,11 @@ export class SocketMemory implements Disposable {
   }
 
   #makeRoom(): void {
-    const freeBytes = Math.max(RESERVE_BYTES, this.#lacksRoom ? WANTED_PART * this.#roomBytes : 0);
+    const wantedBytes = Math.max(RESERVE_BYTES, WANTED_PART * this.#roomBytes);
+    const keptBytes = this.#lacksRoom ? this.#roomBytes - wantedBytes : this.#toleratedBytes;
     this.#lacksRoom = false;
     // Each stalled reader helps, even if all together do not free enough.
-    this.#arbiter.take(() => Number(this.#heldBytes > this.#roomBytes - freeBytes));
+    this.#arbiter.take(() => Number(this.#heldBytes > keptBytes));
     const { limitBytes, arbiters } = this.#options;
     const maxBytes = Math.max(3 * RESERVE_BYTES, EXHAUSTED_PART * limitBytes - this.#residentBytes);
     if (this.#heldBytes <= maxBytes) return;

@@ -28,13 +28,13 @@ export const SOCKET_MUTANTS = mutantsOf({
   ],
   'socket buffers of stalled readers are freed without need': [
     MEMORY,
-    'Number(this.#heldBytes > this.#roomBytes - freeBytes)',
+    'Number(this.#heldBytes > keptBytes)',
     '1',
     sockets,
   ],
   'socket buffers are left to the kernel after a close': [
     CLIENT,
-    'this.#owner.keeps(this)',
+    'this.#owner.keeps(this, backlogBytes)',
     'false',
     sockets,
   ],

@@ -41,10 +41,11 @@ async function sceneOf(t: TestContext, count: number, residentBytes: number, isT
     return { client, served };
   };
   while (pairs.length < count) await open();
-  const state = { residentBytes, tables: 0, isBroken: false };
+  const state = { residentBytes, tables: 0, isBroken: false, machineBytes: null };
   const real = openKernel() as Kernel;
   const kernel: Kernel = {
     ...real,
+    machineBytes: () => state.machineBytes ?? real.machineBytes(),
     queues(families) {
       state.tables += 1;
       if (state.isBroken) throw new Error('EMFILE');
@@ -145,15 +146,23 @@ describe('socket buffers under a memory limit', { skip: WITHOUT_TABLES }, () => 
     const how = isTls ? 'with TLS' : 'without TLS';
 
     test(`stalled readers stay until the process needs their memory, and only some go, ${how}`, async (t) => {
-      const { pairs, govern, queuedBytes, evictions, state, arbiters } = await sceneOf(t, 40, SMALL, isTls);
+      const { pairs, govern, queuedBytes, evictions, state, arbiters, tables } = await sceneOf(
+        t,
+        40,
+        SMALL,
+        isTls,
+      );
       govern(pairs);
       for (const { served } of pairs) pour(served, 2 * MiB);
       await until('the buffers are full', () => queuedBytes() > 50 * MiB);
       // The room is 90 MiB.
       state.residentBytes = 268 * MiB;
       await until('all have stalled', () => arbiters.all[0]?.stalledCount === pairs.length);
+      // They now exceed the room, but nobody needs it, and the container is less than 85 % full.
+      state.residentBytes = 340 * MiB;
+      await tables(3);
       assert.deepEqual(evictions, []);
-      state.residentBytes = LARGE;
+      state.residentBytes = 430 * MiB;
       await until('their buffers are freed', () => queuedBytes() <= 12 * MiB);
       assert.ok(evictions.every(({ resource }) => resource === 'sockets'));
       const spared = pairs.filter(({ served }) => !served.destroyed);
@@ -195,6 +204,35 @@ describe('socket buffers under a memory limit', { skip: WITHOUT_TABLES }, () => 
       assert.equal(queuedBytes(), 0);
     });
   }
+
+  test('stalled readers are disconnected when another reader lacks room', async (t) => {
+    const { pairs, govern, queuedBytes, evictions, state, arbiters, tables } = await sceneOf(t, 41, SMALL);
+    const [healthy, ...stalled] = pairs as [Pair, ...Pair[]];
+    govern(pairs);
+    for (const { served } of stalled) pour(served, 2 * MiB);
+    await until('the buffers are full', () => queuedBytes() > 50 * MiB);
+    state.residentBytes = 340 * MiB;
+    await until('they have stalled', () => arbiters.all[0]?.stalledCount === stalled.length);
+    await tables(1);
+    assert.deepEqual(evictions, []);
+    await transfer(healthy, 32 * MiB);
+    await until('some are disconnected', () => evictions.length > 0);
+  });
+
+  test('a short connection keeps its descriptor after the close only if the machine has large buffers', async (t) => {
+    const { pairs, govern, state } = await sceneOf(t, 2, SMALL);
+    govern(pairs);
+    const kept: boolean[] = [];
+    for (const [at, { client, served }] of pairs.entries()) {
+      state.machineBytes = [MiB, 20 * MiB][at];
+      const isOpen = watchDescriptor(served);
+      served.write(CHUNK, () => served.destroy());
+      await once(served, 'close');
+      kept.push(isOpen());
+      assert.equal(await bytesUntilEnd(client), CHUNK.length);
+    }
+    assert.deepEqual(kept, [false, true]);
+  });
 
   test('senders that are not read count, and are disconnected only at the limit', async (t) => {
     const { pairs, memory, queuedBytes, evictions, state, tables } = await sceneOf(t, 500, LARGE);

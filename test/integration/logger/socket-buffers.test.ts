@@ -11,8 +11,8 @@ import { until } from '../../support/until.ts';
 
 const consul = sharedConsul();
 const MiB = 2 ** 20;
-/** The process seems to take 350 of 512 MiB, which leaves its socket buffers the least room: 24 MiB. */
-const SIZES = `process.constrainedMemory=()=>${512 * MiB};process.memoryUsage.rss=()=>${350 * MiB}`;
+/** The process seems to take 430 of 512 MiB, which leaves its socket buffers the least room: 24 MiB. */
+const SIZES = `process.constrainedMemory=()=>${512 * MiB};process.memoryUsage.rss=()=>${430 * MiB}`;
 /** Without the limit, each reader takes about 4 MiB. */
 const READERS = 40;
 const QUEUED_MAX_BYTES = 50 * MiB;
