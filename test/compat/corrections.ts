@@ -16,4 +16,13 @@ export interface Correction {
   readonly keepsTheRest: (input: Input, before: Answer, now: Answer) => boolean;
 }
 
-export const CORRECTIONS: readonly Correction[] = [];
+export const CORRECTIONS: readonly Correction[] = [
+  {
+    note: 'is searched as text instead of being refused',
+    reason: 'A pasted line of a traceback must find that line, but it was taken for a mistyped query.',
+    example: { query: '{}["basket"]' },
+    isWrong: ({ query = '' }, { outcome }) => outcome === 'invalid-query' && query.includes('}["'),
+    keepsTheRest: (_, __, now) =>
+      now.outcome === 'ok' && now.rows.every((line) => String(line).includes('}["')),
+  },
+];

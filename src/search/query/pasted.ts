@@ -38,8 +38,8 @@ const MARKS = [
 const FIRST_MARK = /^(?:[-!][^\s-]|not\s|level(?!=\w+ msg=")\s*[:=<>!])/;
 /** An expression, a phrase or a pair, and nothing else. */
 const ONE_TERM = /^(?:(?:[\w.]+:)?\/.*\/i?|(?:[\w.@-]+(?!:\s)\s*[:=]\s*|"":\s*)?""|"":\s*[\w.-]+)$/s;
-/** Signs of source code and data: `{"a":`, `"a"="b"`, `a => b`, `a["b`, `main(int` or a closing bracket first. */
-const CODE = /[{,]"[^"\s]+":|\w"=["{]|\s=>\s|\w\["|(?<!\b(?:and|or|not))(?<=[a-z])\((?![\w(]*\{)|^[\]}]/;
+/** Signs of source code and data: `{"a":`, `"a"="b"`, `a => b`, `a["b`, `{}["b`, `main(int` or a closing bracket first. */
+const CODE = /[{,]"[^"\s]+":|\w"=["{]|\s=>\s|[\w}]\["|(?<!\b(?:and|or|not))(?<=[a-z])\((?![\w(]*\{)|^[\]}]/;
 /** Signs of a message: an item such as `1) no table`, the lines of a drawn tree, or a pair that was cut from a list, as in `level=10,`. */
 const LAYOUT = /^\d+\)\s[^()":]*$|^[\u2500-\u257f]|^\w+=\d+,$/;
 
