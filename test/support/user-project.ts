@@ -6,7 +6,7 @@ import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { cp, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { dirname, join } from 'node:path';
+import { dirname, join, resolve } from 'node:path';
 import { run } from './cluster.ts';
 import { dockerfile } from './dockerfile.ts';
 import { eventually } from './eventually.ts';
@@ -106,6 +106,22 @@ export class UserProject implements AsyncDisposable {
     const command = this.start(line);
     assert.equal(await command.ended, 0, `${line}:\n${command.lastOutput}`);
     return command.output;
+  }
+
+  /** Runs lines of a page in Bash. The folder has no node_modules, so `npx dlog` becomes the `dlog` of this checkout. */
+  async shell(lines: string): Promise<string> {
+    const script = lines.replaceAll('npx dlog', `'${process.execPath}' '${resolve('bin/dlog.js')}'`);
+    const command = new Command(['bash', '-ec', script], this.#directory, this.#environment);
+    this.#commands.push(command);
+    assert.equal(await command.ended, 0, `${lines}:\n${command.lastOutput}`);
+    return command.output;
+  }
+
+  /** From now on, commands change only a copy of the kubeconfig. */
+  async copyKubeconfig(): Promise<void> {
+    const path = join(dirname(this.#directory), 'kubeconfig');
+    await writeFile(path, await run('kubectl', ['config', 'view', '--flatten', '--minify']), { mode: 0o600 });
+    this.#environment.KUBECONFIG = path;
   }
 
   async edit(path: string, change: (text: string) => string): Promise<void> {
