@@ -12,6 +12,10 @@ import { COMPONENTS, type Component, type Sequence, type Step } from './sequence
 
 /** Long enough for the readiness probes to fail, and too short for the liveness probes. */
 const STALL_MS = 15_000;
+/** A cordoned node may keep a new pod from starting at all. */
+const REPLACEMENT_MS = 90_000;
+/** A ready Consul server may still make two attempts to join, each of which waits 10 s for the disconnected server. */
+const JOIN_ATTEMPTS_MS = 25_000;
 /** For `node:test`. */
 export const NEEDS_LAB = { skip: !process.env.LAB && 'LAB, a command for faults of machines, is not set' };
 
@@ -181,10 +185,21 @@ export class Maintenance implements AsyncDisposable {
     await this.arena.namespace.kubectl(['delete', 'pod', name, '--wait=false', '--ignore-not-found']);
   }
 
+  /** Waits until the new pods have stopped looking for peers. Before that, they would also find a member that returns. */
   async #deleteReachablePods(component: Component): Promise<void> {
-    const names = (await this.members.list(component)).filter(({ runs }) => runs).map(({ name }) => name);
-    if (names.length === 0) return;
+    const deleted = (await this.members.list(component)).filter(({ runs }) => runs);
+    if (deleted.length === 0) return;
+    const names = deleted.map(({ name }) => name);
     await this.arena.namespace.kubectl(['delete', 'pod', ...names, '--wait=false', '--ignore-not-found']);
+    if (!hasMajority(deleted)) return;
+    const endMs = performance.now() + REPLACEMENT_MS;
+    while (performance.now() < endMs) {
+      const members = await this.members.list(component);
+      if (hasMajority(members.filter(({ runs, isReady }) => runs && isReady)))
+        return sleep(component === 'consul' ? JOIN_ATTEMPTS_MS : 0);
+      await sleep(1000);
+    }
+    console.log(`the new pods of ${component} are not ready`);
   }
 
   #statefulSet(component: Component): string {
