@@ -2,6 +2,7 @@
 import { element } from './dom.js';
 import { count } from './format.js';
 import { inOrder, shortPod } from './line.js';
+import { cutsOfMessage } from './shortening.js';
 
 /** @import { Row } from './search.js' */
 
@@ -20,6 +21,33 @@ export function marked(text, highlights = [], max) {
     at = to;
   }
   return [...pieces, inOrder(shown.slice(at)) + (text.length > max ? '…' : '')];
+}
+
+/**
+ * As `marked`, with each cut in an element that the style sheet draws as an ellipsis. Cuts never overlap highlights.
+ * @param {import('./line.js').Marked} whole @param {readonly import('./shortening.js').Cut[]} cuts @param {number} max
+ */
+export function shortened({ text, highlights }, cuts, max) {
+  const markedPart = (/** @type {number} */ from, /** @type {number} */ to) => {
+    const inside = highlights.filter(([start = 0]) => start >= from && start < to);
+    const moved = inside.map((range) => range.map((end) => end - from));
+    return marked(text.slice(from, to), moved, max - from);
+  };
+  /** @type {(Node | string)[]} */
+  const pieces = [];
+  let at = 0;
+  for (const { from, to, whole } of cuts.filter((cut) => cut.to <= max)) {
+    const cut = element('span', { className: 'cut', title: inOrder(whole) }, inOrder(text.slice(from, to)));
+    pieces.push(...markedPart(at, from), cut);
+    at = to;
+  }
+  return [...pieces, ...markedPart(at, text.length)];
+}
+
+/** A line without highlights, such as a cause or an example. @param {string} text */
+export function shortenedLine(text) {
+  const line = { text, highlights: [] };
+  return shortened(line, cutsOfMessage(line), text.length);
 }
 
 /** Splits off the end that tells pods apart, such as `x7k2p` or `master-2`, so that it is never cut. @param {string} name @returns {[string, string]} */

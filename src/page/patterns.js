@@ -1,6 +1,6 @@
 // The matches grouped by their message, below the changes that the loggers have found.
 import { messageOf } from './api.js';
-import { podOf } from './cells.js';
+import { podOf, shortenedLine } from './cells.js';
 import { shortfallNote, shortfallOf } from './coverage.js';
 import { byId, element, fill, say, svgElement } from './dom.js';
 import { withTerm } from './filters.js';
@@ -173,6 +173,6 @@ function exampleOf({ topic, partition, offset, line, source }) {
     'a',
     { className: 'example', href, title: 'Show the lines around this example' },
     source?.pod === undefined ? '' : podOf(source),
-    element('bdi', {}, inOrder(withoutColours(line).split('\n', 1).join()) || '(empty)'),
+    element('bdi', {}, ...shortenedLine(withoutColours(line).split('\n', 1).join() || '(empty)')),
   );
 }

@@ -1,5 +1,5 @@
 // A record in a table, of the matches or of a context: its time, level and source, and what the program wrote.
-import { marked, podOf } from './cells.js';
+import { marked, podOf, shortened } from './cells.js';
 import { detailsOf } from './details.js';
 import { element } from './dom.js';
 import { count, exactMoment, momentMs } from './format.js';
@@ -7,6 +7,7 @@ import { withoutHeader } from './headers.js';
 import { fieldsNamed, inOrder, otherFields, repeatsText, shortMessage, writtenName } from './line.js';
 import { currentView, toggledColumn, viewButton } from './navigation.js';
 import { failedStatusOf } from './requests.js';
+import { cutsOfIds, cutsOfMessage } from './shortening.js';
 import { foldFrames } from './trace.js';
 import { ALL_PODS } from './view.js';
 
@@ -64,9 +65,9 @@ export function headsOf({ hasTopic, hasLevel, source, columns }) {
 /** @param {import('./line.js').Row} row */
 function messageOf(row) {
   const lines = foldFrames(shortMessage(row)).slice(0, MESSAGE_LINES + 1);
-  const pieces = lines.flatMap(({ text, highlights, folded }, at) => [
+  const pieces = lines.flatMap(({ folded, ...line }, at) => [
     at === 0 ? '' : element('span', { className: 'break' }, '\n'),
-    ...marked(text, highlights, MESSAGE_CHARACTERS),
+    ...shortened(line, at === 0 ? cutsOfMessage(line) : cutsOfIds(line), MESSAGE_CHARACTERS),
     folded === 0
       ? ''
       : element('span', { className: 'folded' }, `+${count(folded)} ${folded === 1 ? 'line' : 'lines'}`),
@@ -76,6 +77,10 @@ function messageOf(row) {
   const lead = matchAt < 0 ? '' : element('span', { className: 'lead' }, ...pieces.splice(0, matchAt));
   return element('bdi', { className: 'message' }, lead, ...pieces);
 }
+
+/** @param {string} text @param {Row['highlights']} highlights */
+const fieldValueOf = (text, highlights = []) =>
+  shortened({ text, highlights }, cutsOfIds({ text, highlights }), VALUE_CHARACTERS);
 
 /** @param {Row} row @param {Layout} layout */
 function sourceOf({ source, service = '', fields }, { hasNamespace, sharedPods }) {
@@ -95,10 +100,9 @@ function textOf(row, columns) {
       'bdi',
       { className: 'pair' },
       element('span', {}, `${inOrder(writtenName(name))}=`),
-      ...marked(
+      ...fieldValueOf(
         value.replace(/\s+/g, (gap) => ' '.repeat(gap.length)),
         found,
-        VALUE_CHARACTERS,
       ),
     ),
   ]);
@@ -123,7 +127,7 @@ export function rowOf(row, layout) {
   const columnOf = (/** @type {string} */ name) => {
     const values = fieldsNamed(row, name).flatMap(({ value, highlights }, at) => [
       at === 0 ? '' : ', ',
-      ...marked(value, highlights, VALUE_CHARACTERS),
+      ...fieldValueOf(value, highlights),
     ]);
     const made = cell('column', ...(values.length === 0 ? [] : [element('bdi', {}, ...values)]));
     made.dataset.name = inOrder(name);

@@ -1,5 +1,6 @@
 // The list of the workloads in trouble, and the chart's marks. The loggers decide the rows, so dlog and MCP show the same.
 import { loggerNow, messageOf } from './api.js';
+import { shortenedLine } from './cells.js';
 import { byId, element, fill, onClick, say } from './dom.js';
 import { count, moment, shortMoment } from './format.js';
 import { showMarks } from './histogram.js';
@@ -157,7 +158,7 @@ function viewOf({ query, example }) {
 function causeOf({ cause, example }) {
   if (cause === undefined) return element('p', {}, 'The cause was not read in time.');
   const lines = cause.split('\n').map(inOrder);
-  const text = element('span', {}, ...lines.map((line) => element('bdi', {}, line)));
+  const text = element('span', {}, ...lines.map((line) => element('bdi', {}, ...shortenedLine(line))));
   if (example === undefined) return element('a', { title: lines.join('\n') }, text);
   const href = `${addressOf({ ...example, topic: example.topic ?? null })}&context`;
   const title = `${lines.join('\n')}\n\nShow the lines around it`;

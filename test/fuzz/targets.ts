@@ -14,7 +14,7 @@ import { json } from './targets/json.ts';
 import { kafka } from './targets/kafka.ts';
 import { logql, push } from './targets/loki.ts';
 import { columns, merged } from './targets/merged.ts';
-import { lineHeaders, pastedTimes } from './targets/page-texts.ts';
+import { lineHeaders, linePrefixes, pastedTimes } from './targets/page-texts.ts';
 import { beats } from './targets/peers/beats.ts';
 import { peers } from './targets/peers/peers.ts';
 import { proxy } from './targets/proxy.ts';
@@ -56,6 +56,7 @@ export const TARGETS: readonly AnyTarget[] = [
   client,
   page,
   lineHeaders,
+  linePrefixes,
   pastedTimes,
   consul,
   watch,

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { withoutHeader } from '../../src/page/headers.js';
 import { timeIn } from '../../src/page/pasted-time.js';
+import { cutsOfMessage } from '../../src/page/shortening.js';
 
 export const TIME = '2026-12-25 10:07:09.002';
 export const KLOG = 'E1225 10:07:09.002000       1 a.go:7] ';
@@ -111,6 +112,50 @@ export function checkHeader({ line, matchAt }): void {
   assert.deepEqual(marked.filter(Boolean), [
     line.slice(to > headerLength ? Math.max(from, headerLength) : from, to),
   ]);
+}
+
+export const TRACE_ID = '4bf92f3577b34da6a3ce929d0e0e4736';
+export const SPAN_ID = '00f067aa0ba902b7';
+export const UUID = '38101a0b-2096-447d-96ea-a692162415ae';
+/** The context that programs print before a message, in layouts that are not known headers. Each with what a row shows of it. */
+export const PREFIXES = [
+  [`c.e.Shop#52 TraceID: ${TRACE_ID} SpanID: ${SPAN_ID} `, 'c.e.Shop#52 TraceID: 4bf9…4736 … '],
+  [
+    `com.example.shop.orders.OrderService [${TRACE_ID},${SPAN_ID}] `,
+    'com…OrderService [4bf9…4736,00f0…02b7] ',
+  ],
+  [
+    `exec-1 | trace_id=${TRACE_ID} span_id=${SPAN_ID} request=${UUID} | `,
+    'exec-1 | trace_id=4bf9…4736 span_id=00f0…02b7 … ',
+  ],
+  [
+    `2931 nova.compute.manager [req-${UUID} ${TRACE_ID} - - -] [instance: ${UUID}] `,
+    '2931 nova.compute.manager … ',
+  ],
+  [`{traceId=${TRACE_ID}} (01ARZ3NDEKTSV4RRFFQ69G5FAV) `, '{traceId=4bf9…4736} (01AR…5FAV) '],
+  [`sha256:${TRACE_ID}${TRACE_ID} `, 'sha256:4bf9…4736 '],
+  ['[dd.trace_id=7297060562345904886] ', '[dd.trace_id=7297…4886] '],
+  [
+    '[orders-consumer-group-for-the-northern-warehouses-0-C-1] Shop.Orders.Api.Controllers.Checkout ',
+    '… Shop.Orders.Api.Controllers.Checkout ',
+  ],
+];
+
+export const damagedPrefixes = fc.record({
+  line: damaged(PREFIXES.map(([prefix]) => `${prefix}sync failed`)),
+  matchAt: fc.nat(120),
+});
+
+/** Cuts are in order, inside the line and apart from each other, and never hide a match. */
+export function checkCuts({ line, matchAt }): void {
+  const start = matchAt % line.length;
+  const end = Math.min(line.length, start + 3);
+  let at = -1;
+  for (const { from, to } of cutsOfMessage({ text: line, highlights: [[start, end]] })) {
+    assert.ok(at < from && from < to && to <= line.length);
+    assert.ok(to <= start || from >= end);
+    at = to;
+  }
 }
 
 export const damagedTimes = damaged(TIMES.map(([text]) => text));

@@ -1,5 +1,12 @@
 // The page's parsers of text that programs print and people paste. One that backtracks would freeze the browser's tab.
-import { checkHeader, checkTime, damagedLines, damagedTimes } from '../../support/page-texts.ts';
+import {
+  checkCuts,
+  checkHeader,
+  checkTime,
+  damagedLines,
+  damagedPrefixes,
+  damagedTimes,
+} from '../../support/page-texts.ts';
 import { pure, target } from '../target.ts';
 
 export const lineHeaders = target({
@@ -8,6 +15,14 @@ export const lineHeaders = target({
   shortCases: 300,
   cases: damagedLines,
   open: pure(checkHeader),
+});
+
+export const linePrefixes = target({
+  name: 'line-prefixes',
+  about: 'the ids and names that the page shortens in its rows',
+  shortCases: 300,
+  cases: damagedPrefixes,
+  open: pure(checkCuts),
 });
 
 export const pastedTimes = target({
