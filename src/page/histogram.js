@@ -3,7 +3,7 @@
 import { byId, element, fill, onClick, say, svgElement } from './dom.js';
 import { count, moment, span, tick, zone } from './format.js';
 import { inOrder } from './line.js';
-import { filterButton, go, isFilterable } from './navigation.js';
+import { filterButton, go, isFilterable, viewButton } from './navigation.js';
 import { roundUp } from './series.js';
 import { between } from './view.js';
 
@@ -159,7 +159,10 @@ export function showPlot(plot, isRenewed = false) {
     byId('histogram-scale'),
     scale.map((text) => element('span', {}, text)),
   );
-  fill(byId('levels'), plot === null ? [] : [totalOf(plot), ...series.map((one) => keyOf(one, plot))]);
+  fill(
+    byId('levels'),
+    plot === null ? [] : [totalOf(plot), ...series.map((one) => keyOf(one, plot)), ...straysOf(plot)],
+  );
   const step =
     plot === null || times.length === 0
       ? ''
@@ -201,6 +204,25 @@ function totalOf({ matches, complete, coverage }) {
   return complete
     ? element('b', {}, text)
     : element('b', { className: 'warn' }, `At least ${text}: ${coverage || 'not all records were counted'}`);
+}
+
+/** Buttons that show the lines before and after the chart's period. @param {Plot} plot */
+function straysOf({ period }) {
+  if (period === undefined) return [];
+  const { since, until } = between(period.fromMs, period.toMs);
+  /** @param {number} lines @param {string} side @param {Partial<import('./view.js').View>} change */
+  const buttonOf = (lines, side, change) => {
+    if (lines === 0) return '';
+    const text = `${count(lines)} ${side}`;
+    const label = `Show ${text} ${lines === 1 ? 'line' : 'lines'}`;
+    const button = viewButton(label, text, 'link', () => change);
+    // `fill` keeps an equal button with its handler, so a button for other times must differ.
+    button.value = JSON.stringify(change);
+    return button;
+  };
+  const earlier = buttonOf(period.earlier, 'earlier', { until: since });
+  const later = buttonOf(period.later, 'later', { since: until });
+  return [element('span', { id: 'strays' }, 'Outside the chart:', earlier, later)];
 }
 
 /** @param {Series} series @param {Plot} plot */

@@ -13,9 +13,17 @@ import { compact, count, measure } from './format.js';
  * @property {number} total The value for the whole time.
  */
 /**
+ * @typedef {object} Period The part of a chart that has all lines except the stray ones.
+ * @property {number} fromMs
+ * @property {number} toMs
+ * @property {number} earlier The number of lines before it.
+ * @property {number} later The number of lines after it.
+ */
+/**
  * @typedef {object} Plot
  * @property {number} stepMs
  * @property {number[]} times The start of each bucket.
+ * @property {number[]} lines The number of lines that the series have in each bucket.
  * @property {Series[]} series
  * @property {boolean} isStacked Bars if so, otherwise lines.
  * @property {(value: number) => string} format
@@ -24,6 +32,7 @@ import { compact, count, measure } from './format.js';
  * @property {boolean} complete
  * @property {string} coverage Why it is not complete, if that is known.
  * @property {number | undefined} reachedTime Older records were not counted.
+ * @property {Period} [period] Set if the buckets leave out stray lines.
  */
 
 /** From the bottom, where the few errors are easiest to see. */
@@ -61,6 +70,7 @@ export function plotOfCounts(answer, by) {
   return {
     stepMs,
     times,
+    lines: times.map((_, at) => series.reduce((sum, { values }) => sum + (values[at] ?? 0), 0)),
     series,
     isStacked: true,
     format: count,
@@ -94,6 +104,7 @@ export function plotOfStatistics(answer, { stat, field, by }) {
   return {
     stepMs,
     times,
+    lines: times.map((_, at) => groups.reduce((sum, { buckets }) => sum + (buckets?.[at]?.count ?? 0), 0)),
     series,
     isStacked: false,
     format,

@@ -1,21 +1,17 @@
-// What is measured and how it is grouped: the choices above the chart, the chart's request, and the table of statistics.
+// What is measured and how it is grouped: the choices above the chart, and the table of statistics.
 import { shortfallNote } from './coverage.js';
 import { byId, element, fill, say } from './dom.js';
 import { escaped, groupNamesIn, withFilter, withTerm } from './filters.js';
 import { count, measure } from './format.js';
-import { showPlot } from './histogram.js';
 import { inOrder } from './line.js';
 import { currentView, filterButton, go, isFilterable, typedQuery, viewButton } from './navigation.js';
-import { withFailed } from './requests.js';
-import { summaryOf, wholeSummaryOf } from './search.js';
-import { PERCENTILES, plotOfCounts, plotOfStatistics, SERIES_MAX, statisticIn } from './series.js';
+import { wholeSummaryOf } from './search.js';
+import { PERCENTILES, statisticIn } from './series.js';
 
 /** @import { SearchFields, SearchStats } from '../contract/search.ts' */
 /** @import { Loading } from './search.js' */
 /** @import { View } from './view.js' */
 
-const BUCKETS = 90;
-const BY_STATUS = { by: 'status', limit: 50, buckets: BUCKETS, timeout: '3s' };
 const GROUPS_MAX = 100;
 /** The sidebar's *Chart* groups by any other field. */
 const OFFERED_FIELDS_MAX = 15;
@@ -114,32 +110,6 @@ function offer(select, groups, chosen, nothing) {
     ...offered.filter((group) => group.hasChildNodes()),
   ]);
   if (select.value !== value) select.value = value;
-}
-
-/** @param {View} view @param {Loading} loading */
-export async function loadChart(view, loading) {
-  const { isRenewed, signal } = loading;
-  const [by] = view.by;
-  const grouped = { by: by ?? null, limit: SERIES_MAX, buckets: BUCKETS };
-  if (view.stat !== 'count') {
-    const more = { ...grouped, field: view.field, percentiles: PERCENTILES.join(), sort: view.stat };
-    const draw = (/** @type {SearchStats} */ answer) =>
-      showPlot(plotOfStatistics(answer, { ...view, by }), isRenewed);
-    return draw(await wholeSummaryOf('stats', view, more, loading, draw));
-  }
-  // The index alone has the counts by level.
-  const isByLevel = by === undefined || by === 'level';
-  const more = isByLevel ? { buckets: BUCKETS } : grouped;
-  const answer = await wholeSummaryOf('counts', view, more, loading, (part) =>
-    showPlot(plotOfCounts(part, by ?? 'level')),
-  );
-  const plot = plotOfCounts(answer, by ?? 'level');
-  if (!isByLevel || !answer.buckets.some(({ counts }) => counts.none)) return showPlot(plot, isRenewed);
-  // Statuses take longer to count than levels, and the chart is right without them.
-  if (!isRenewed) showPlot(plot);
-  const withoutLevel = { ...view, q: withTerm(view.q, 'NOT level:*') };
-  const statuses = await summaryOf('counts', withoutLevel, BY_STATUS, signal).catch(() => null);
-  if (!signal.aborted) showPlot(statuses === null ? plot : withFailed(plot, statuses), true);
 }
 
 /** @param {View} view @param {Loading} loading */

@@ -1,13 +1,14 @@
 // Loads what surrounds the rows: the chart, the table of the tab, and the sidebar. They fill while a long count goes on. While live
 // they are renewed, the less often the longer they take.
 import { isFinal, Refused } from './api.js';
+import { loadChart } from './chart-data.js';
 import { byId, say, sleep } from './dom.js';
 import { showPlot } from './histogram.js';
 import { currentView } from './navigation.js';
 import { loadChanges, loadPatterns, showPatterns } from './patterns.js';
 import { SLOW_MS, showEnded, showRunning, showStopped } from './progress.js';
 import { clearSidebar, loadSidebar } from './sidebar.js';
-import { loadChart, loadTable, showChoices, showTable } from './statistics.js';
+import { loadTable, showChoices, showTable } from './statistics.js';
 import { loadTrouble } from './trouble.js';
 
 /** @import { SearchProgress } from '../contract/search.ts' */
