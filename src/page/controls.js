@@ -73,7 +73,7 @@ export function offerTopics(all, chosen, named) {
   for (const box of menu.querySelectorAll('input'))
     box.checked = groups.has(box.value) ? named === box.value : checked.has(box.value);
   const partitions = chosen[0]?.partitions?.length ?? 1;
-  byId('log-offset-form').hidden = chosen.length !== 1;
+  byId('log-by-offset').hidden = chosen.length !== 1;
   byId('log-partitions').hidden = partitions === 1;
   partition.max = String(partitions - 1);
   if (partition.valueAsNumber >= partitions) partition.value = '0';

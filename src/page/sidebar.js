@@ -8,7 +8,7 @@ import { count } from './format.js';
 import { inOrder, isTime } from './line.js';
 import { currentView, filterSigns, toggledColumn, viewButton } from './navigation.js';
 import { summaryOf, wholeSummaryOf } from './search.js';
-import { clearSources, loadSources, showSources } from './sources.js';
+import { clearSources, loadSources, makeSources, showSources } from './sources.js';
 import { showChoices } from './statistics.js';
 
 /** @import { SearchFields, SearchValues } from '../contract/search.ts' */
@@ -21,6 +21,7 @@ const SAMPLE = { limit: 200, values: 5, sample: 5000 };
 const HAVE_COLUMNS = ['level', 'service', 'message'];
 /** Numbers with so few values are codes, such as HTTP's status: they are counted, not measured. */
 const CODES_MAX = 12;
+const ENVELOPE_RANK = 5;
 
 const wanted = byId('fields-filter', HTMLInputElement);
 /** The fields that the user has opened or closed. @type {Map<string, boolean>} */
@@ -33,6 +34,7 @@ let isEnvelopeOpen = false;
 let shown = null;
 
 export function makeSidebar() {
+  makeSources();
   wanted.addEventListener('input', () => {
     showSources();
     showFields();
@@ -79,11 +81,10 @@ function showSample(answer, view, signal) {
   return shown;
 }
 
+const hasPods = () => shown?.sample.fields.some((field) => field.name === 'pod');
+
 /** With pods, their lists take the place of the services. @param {string} name */
-function isOpen(name) {
-  const hasPods = shown?.sample.fields.some((field) => field.name === 'pod');
-  return toggled.get(name) ?? (!hasPods && ['service', 'status'].includes(name));
-}
+const isOpen = (name) => toggled.get(name) ?? (!hasPods() && ['service', 'status'].includes(name));
 
 /** @param {string} field */
 async function countValues(field) {
@@ -100,7 +101,7 @@ function showFields() {
   const sorted = fields
     .filter(({ name }) => name.toLowerCase().includes(wanted.value.toLowerCase()))
     .toSorted((one, other) => rankOf(one) - rankOf(other) || one.name.localeCompare(other.name, 'en'));
-  const folded = wanted.value === '' ? sorted.filter((field) => rankOf(field) === 3) : [];
+  const folded = wanted.value === '' ? sorted.filter((field) => rankOf(field) === ENVELOPE_RANK) : [];
   const listed = sorted.filter((field) => !folded.includes(field)).map(fieldOf);
   fill(byId('line-fields'), folded.length === 0 ? listed : [...listed, envelopeOf(folded)]);
   say(
@@ -109,8 +110,12 @@ function showFields() {
   );
 }
 
-/** @param {Field} field */
-const rankOf = ({ name, envelope }) => (name === 'service' ? 0 : name === 'level' ? 1 : envelope ? 3 : 2);
+/** Below the lists of pods, the service says nothing new, so the lines' own fields come first. @param {Field} field */
+function rankOf({ name, envelope }) {
+  const common = ['service', 'level'].indexOf(name);
+  if (common < 0) return envelope ? ENVELOPE_RANK : 2;
+  return hasPods() ? 3 + common : common;
+}
 
 /** @param {readonly Field[]} fields */
 function envelopeOf(fields) {

@@ -16,7 +16,9 @@ import { TIMEOUT_MAX_MS, wholeSummaryOf } from './search.js';
 const PICKED = ['namespace', 'workload', 'pod'];
 /** The limit of the API. */
 const VALUES_MAX = 1000;
-const FIRST_VALUES = 6;
+/** In a low window, longer lists would push the lines' own fields out of sight. */
+const lowWindow = matchMedia('(max-height: 860px)');
+const firstValues = () => (lowWindow.matches ? 3 : 6);
 
 /** @type {Map<string, SearchValues>} */
 const answers = new Map();
@@ -75,6 +77,8 @@ function showAnswers(found) {
   showSources();
 }
 
+export const makeSources = () => lowWindow.addEventListener('change', showSources);
+
 export function clearSources() {
   answers.clear();
   showSources();
@@ -98,8 +102,8 @@ function listOf(name, { values, exact, complete }) {
     value.toLowerCase().includes(part),
   );
   if (all.length === 0) return [];
-  const isShort = expanded.has(name) || all.length <= FIRST_VALUES + 1;
-  const shown = all.filter(({ value }, at) => isShort || at < FIRST_VALUES || picked.includes(value));
+  const isShort = expanded.has(name) || all.length <= firstValues() + 1;
+  const shown = all.filter(({ value }, at) => isShort || at < firstValues() || picked.includes(value));
   const items = shown.map((one) =>
     itemOf(name, one.value, picked.includes(one.value), {
       matches: one.count,
@@ -115,7 +119,7 @@ function listOf(name, { values, exact, complete }) {
   );
   const made = element('details', { open: !closed.has(name) }, summary, element('ul', {}, ...items));
   summary.addEventListener('click', () => (made.open ? closed.add(name) : closed.delete(name)));
-  if (all.length > FIRST_VALUES + 1) made.append(moreOf(name, all.length - shown.length));
+  if (all.length > firstValues() + 1) made.append(moreOf(name, all.length - shown.length));
   return [made];
 }
 

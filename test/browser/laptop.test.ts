@@ -4,6 +4,7 @@ import { after, before, describe, it, type TestContext } from 'node:test';
 import type { Browser, Page } from 'playwright-core';
 import { sharedConsul } from '../support/consul.ts';
 import { Loggers } from '../support/loggers.ts';
+import { PREFIXES, SPAN_ID, TRACE_ID } from '../support/page-texts.ts';
 import { POD_LOGS, sendDepotLogs, sendPodLogs } from '../support/pod-logs.ts';
 import {
   assertAccessible,
@@ -30,6 +31,19 @@ const SPRING = Array.from(
     `2026-01-02 10:07:${10 + at}.000  WARN 1 --- [nio-8080-exec-${at % 2}] c.e.shop.OrderService                    : Order ${at} gave up after ${100 * at}ms, size=${at}kB ${'with a long list of items '.repeat(20)}ending${at}`,
 );
 
+const TRACED = PREFIXES.map(([prefix]) => `INFO ${prefix}<b>Payment</b> was declined`);
+/** One line a second for 100 seconds, between stray lines at three distances. */
+const DATED = [
+  '1970-01-01T00:00:03Z ERROR no clock took=900ms',
+  '1970-01-01T00:00:04Z ERROR no clock took=900ms',
+  '2025-12-01T00:00:00Z INFO replayed took=5ms',
+  ...Array.from(
+    { length: 100 },
+    (_, at) => `${new Date(Date.UTC(2026, 0, 2, 10, 0, at)).toISOString()} INFO served took=5ms`,
+  ),
+  '2026-01-03T09:00:00Z WARN wrong zone took=5ms',
+];
+
 /** How many of the elements can be seen from top to bottom. */
 const inSight = (page: Page, selector: string) =>
   page.locator(selector).evaluateAll(
@@ -55,10 +69,15 @@ describe('the Logs view on a laptop', () => {
     otherApi = loggers.others(leader)[0].api;
     await sendPodLogs(api);
     await sendDepotLogs(api);
-    await fetch(`${api}/api/v1/topics/mixed`, { method: 'PUT' });
-    await fetch(`${api}/api/v1/topics/mixed/lines`, { method: 'POST', body: LINES.join('\n') });
-    await fetch(`${api}/api/v1/topics/spring`, { method: 'PUT' });
-    await fetch(`${api}/api/v1/topics/spring/lines`, { method: 'POST', body: SPRING.join('\n') });
+    for (const [topic, lines] of Object.entries({
+      mixed: LINES,
+      spring: SPRING,
+      traced: TRACED,
+      dated: DATED,
+    })) {
+      await fetch(`${api}/api/v1/topics/${topic}`, { method: 'PUT' });
+      await fetch(`${api}/api/v1/topics/${topic}/lines`, { method: 'POST', body: lines.join('\n') });
+    }
   });
   after(async () => {
     for (const end of ends.reverse()) await end();
@@ -141,6 +160,80 @@ describe('the Logs view on a laptop', () => {
     await page.locator('#log .opener').click();
     await has(page, '.written', [SPRING[7]]);
     assert.equal(await download(page, 'text'), `${SPRING[7]}\n`);
+  });
+
+  /** How many rows show the word inside their message column. */
+  const rowsShowing = (page: Page, word: string) =>
+    page.locator('#log td.text').evaluateAll(
+      (cells, wanted) =>
+        cells.filter((cell) => {
+          const text = [...cell.querySelector('.message').childNodes].findLast((node) =>
+            node.textContent.includes(wanted),
+          );
+          const range = new Range();
+          range.setStart(text, text.textContent.indexOf(wanted));
+          range.setEnd(text, range.startOffset + wanted.length);
+          return range.getBoundingClientRect().right < cell.getBoundingClientRect().right - 20;
+        }).length,
+      word,
+    );
+
+  it('shows the message behind long ids, and hands on the full text', async (t) => {
+    const page = await open(t, 'topic=traced&since=all&order=oldest', '#log .row');
+    assert.equal(await rowsShowing(page, 'declined'), TRACED.length);
+    await assertAccessible(page);
+    await page.context().grantPermissions(['clipboard-read']);
+    const copied = async () => {
+      await page.keyboard.press('ControlOrMeta+c');
+      return page.evaluate('navigator.clipboard.readText()');
+    };
+    const { x, y, width } = await page.locator('#log .message').first().boundingBox();
+    await page.mouse.move(x + 1, y + 7);
+    await page.mouse.down();
+    await page.mouse.move(x + width, y + 7);
+    await page.mouse.up();
+    assert.equal(`INFO ${await copied()}`, TRACED[0]);
+    const cut = await page.locator(`#log .cut[title="${TRACE_ID}"]`).first().boundingBox();
+    await page.mouse.dblclick(cut.x - 10, y + 7);
+    assert.equal(await copied(), TRACE_ID);
+    await page.reload();
+    await page.locator('#log .opener').first().click();
+    assert.equal(await page.locator('.written').innerText(), TRACED[0]);
+    assert.equal(await download(page, 'text'), `${TRACED.join('\n')}\n`);
+  });
+
+  it('shows a searched id in full, and all ids with Wrap', async (t) => {
+    const page = await open(t, `topic=traced&since=all&q=${SPAN_ID}`, '#log .row');
+    await has(page, '#log .message mark', [SPAN_ID, SPAN_ID, SPAN_ID]);
+    assert.equal(await rowsShowing(page, 'declined'), 3);
+    const cut = page.locator('#log .cut').last();
+    assert.ok((await cut.boundingBox()).width < 10);
+    await press(page, 'Wrap');
+    assert.ok((await cut.boundingBox()).width > 100);
+  });
+
+  it("names the product, and shows the lines' own fields below the lists of pods", async (t) => {
+    const page = await open(t, 'topic=pods', '#line-fields summary');
+    await has(page, 'h1', ['distributed-logger']);
+    await page.locator('#more-pod').waitFor();
+    assert.ok((await inSight(page, '#line-fields > details > summary')) >= 6);
+    assert.equal(await page.locator('#log-offset').isVisible(), false);
+  });
+
+  it('draws all time without its stray lines, counts them, and leads to them', async (t) => {
+    const page = await open(t, 'topic=dated&since=all&zone=utc', '#levels b');
+    await has(page, '#strays button', ['3 earlier', '1 later']);
+    await has(page, '#levels :is(b, .quiet)', ['104 matches', '2', '1', '101']);
+    await has(page, '#histogram-step', ['5 s a bar, UTC']);
+    assert.equal(await page.locator('#histogram > :has(i)').count(), 20);
+    await assertAccessible(page);
+    await pressKey(page, 'Show 3 earlier lines');
+    await has(page, '#log .message', ['replayed took=5ms', 'no clock took=900ms', 'no clock took=900ms']);
+    await page.goto(`${api}/?topic=dated&since=all&zone=utc&stat=max&field=took`);
+    await has(page, '#histogram-step', ['5 s a point, UTC']);
+    await has(page, '#levels :is(b, .quiet)', ['104 matches', '900 ms']);
+    await press(page, 'Show 1 later line');
+    await has(page, '#log .message', ['wrong zone took=5ms']);
   });
 
   it('begins From and To with the period in view, and takes the times of an alert and a line', async (t) => {

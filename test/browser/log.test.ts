@@ -348,6 +348,7 @@ describe('the log on the status page', () => {
     await producer.client.setGroupOffset('mail', 'orders', 1, { partition: 1 });
     await page.getByText('orders: 1 (partition 1: 1)').waitFor();
     await page.getByRole('link', { name: 'Logs' }).click();
+    await page.getByText('Open a record by offset').press('Enter');
     await page.getByRole('spinbutton', { name: 'Partition' }).fill('1');
     await page.getByRole('spinbutton', { name: 'Offset' }).fill('1');
     await press(page, 'Open');
