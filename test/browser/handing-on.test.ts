@@ -137,7 +137,7 @@ describe('handing on what the page shows', () => {
 
   it('goes from the query to the rows with Escape, which first closes the suggestions', async (t) => {
     const page = await open(t, `${api}/?topic=shop&since=all`);
-    await page.locator('#fields summary').first().waitFor();
+    await page.locator('#line-fields summary').first().waitFor();
     await page.keyboard.press('/');
     await page.keyboard.type('requ');
     await has(page, '#log-suggestions bdi', ['requestId:']);

@@ -198,7 +198,7 @@ describe('the Logs view in an incident', () => {
 
   it('completes names and values by keyboard, and remembers queries', async (t) => {
     const page = await open(t, 'topic=shop');
-    await page.locator('#fields summary').first().waitFor();
+    await page.locator('#line-fields summary').first().waitFor();
     await page.keyboard.press('/');
     for (const [typed, offered] of [
       ['serv', 'service:'],
