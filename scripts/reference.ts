@@ -2,6 +2,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import type { Registry } from 'prom-client';
 import type { CleanerFigures } from '../src/cleaner/index.ts';
+import { createSenderMetrics } from '../src/cli/alerts/metrics.ts';
 import { loggerSettings, producerSettings, type Setting } from '../src/config.ts';
 import { Arbiters } from '../src/lib/arbiter.ts';
 import { createInstruments } from '../src/lib/metrics.ts';
@@ -94,7 +95,7 @@ function metricsTable(registry: Registry): string {
 export function renderMetrics(): string {
   return `# Metrics
 
-The loggers and the producer serve these Prometheus metrics at \`GET /metrics\`, together with the standard \`process_*\` and \`nodejs_*\` metrics.
+The loggers, the producer and the alert sender serve these Prometheus metrics at \`GET /metrics\`, together with the standard \`process_*\` and \`nodejs_*\` metrics.
 [Monitor](../how-to/monitor.md) explains how to collect them. This page is generated from the code (\`npm run docs\`).
 
 ## logger
@@ -104,6 +105,12 @@ ${metricsTable(loggerRegistry())}
 ## producer
 
 ${metricsTable(producerRegistry())}
+
+## alert sender
+
+The [alert sender](alerts.md) serves its metrics at the address in \`--metrics-address\`, which is port 8081 in the chart.
+
+${metricsTable(senderRegistry())}
 `;
 }
 
@@ -124,10 +131,11 @@ function loggerRegistry(): Registry {
   return instruments.registry;
 }
 const producerRegistry = (): Registry => createProducerMetrics(build).registry;
+const senderRegistry = (): Registry => createSenderMetrics(build).registry;
 
-/** The names of all metrics of both programs, as used in queries, but without the suffixes of histograms. */
+/** The names of all metrics of these programs, as used in queries, but without the suffixes of histograms. */
 export const metricNames = (): Set<string> =>
-  new Set([...declared(loggerRegistry()), ...declared(producerRegistry())].map(({ name }) => name));
+  new Set([loggerRegistry(), producerRegistry(), senderRegistry()].flatMap(declared).map(({ name }) => name));
 
 const read = (path: string): string => readFileSync(new URL(`../${path}`, import.meta.url), 'utf8');
 

@@ -223,10 +223,10 @@ export const SUITES: Readonly<Record<string, Suite>> = {
   },
   monitoring: {
     whole: {
-      about: 'metrics, alerts and the dashboard, with Prometheus and vmalert',
+      about: 'metrics, alerts and the dashboard, with Prometheus, Alertmanager and vmalert',
       tier: 'release',
       lane: 'local',
-      minutes: 3,
+      minutes: 4,
       tools: ['Alertmanager'],
     },
     files: 'test/monitoring/*.test.ts',
@@ -301,8 +301,8 @@ export const SUITES: Readonly<Record<string, Suite>> = {
       about: 'the chart with each of its features, and how pods start and stop',
       tier: 'release',
       lane: 'cluster',
-      minutes: 47,
-      tools: ['Kubernetes', 'Go', 'JDK', 'Maven', 'pip', 'Rust'],
+      minutes: 56,
+      tools: ['Kubernetes', 'Alertmanager', 'Go', 'JDK', 'Maven', 'pip', 'Rust'],
     },
     files: 'test/e2e/**/*.test.ts',
     concurrency: 1,

@@ -377,6 +377,47 @@ collector:
     capabilities:
       drop: [ALL]
 
+alerts:
+  # URLs of Prometheus Alertmanager, one for each replica, such as http://alertmanager.monitoring.svc:9093. Setting it runs the alert sender, which reports each broken workload together with its cause (see docs/how-to/alert.md). Requires collector.enabled and collector.events. Empty: no alerts.
+  alertmanagers: []
+  # Alert only on workloads in these namespaces. Empty: all namespaces.
+  namespaces: []
+  # Alert only on these kinds of problems: crash, kubernetes, requests, errors, silence. Empty: all kinds.
+  kinds: []
+  # Leave the cause out of the alerts. The cause is log text, which anyone who can read Alertmanager or its notifications can see.
+  omitCause: false
+  # Address of the web UI for the links in alerts, such as https://logs.example.com. Empty: the first host of the Ingress or the HTTPRoute; without one, you open the links with `dlog page`.
+  externalUrl: ""
+  tokenSecret:
+    # Name of a Secret with an API token for the sender. Give the token only the read role, and limit it to the topics of pod logs. Required if the API needs tokens, unless secrets.generate is set.
+    name: ""
+    # Key of the token in the Secret.
+    key: token
+  caSecret:
+    # Name of a Secret with the CA certificate for https:// URLs of Alertmanager. Empty: the certificate authorities that Node.js trusts by default.
+    name: ""
+    # Key of the certificate in the Secret.
+    key: ca.crt
+  bearerTokenSecret:
+    # Name of a Secret with a bearer token for Alertmanager. Empty: no token.
+    name: ""
+    # Key of the token in the Secret.
+    key: token
+  basicAuthSecret:
+    # Name of a Secret with the keys username and password, for basic authentication at Alertmanager. Empty: no basic authentication.
+    name: ""
+  # Resource requests and limits of the sender. Its pod uses the nodeSelector, tolerations and priorityClassName of the loggers.
+  resources:
+    requests:
+      cpu: 10m
+      memory: 64Mi
+    limits:
+      memory: 256Mi
+  # Additional annotations for the sender pod.
+  podAnnotations: {}
+  # Additional labels for the sender pod.
+  podLabels: {}
+
 consul:
   # Run Consul servers as part of this release. If false, set externalUrls.
   enabled: true
@@ -468,7 +509,7 @@ consul:
   extraConfig: {}
 
 networkPolicy:
-  # Create NetworkPolicies, which require a network plugin that enforces them. Only loggers can then reach the replication ports and Consul. The API and the Kafka port accept only the producer, the collector, and pods in the release namespace that have the label distributed-logger/client=FULL_NAME.
+  # Create NetworkPolicies, which require a network plugin that enforces them. Only loggers can then reach the replication ports and Consul. The API and the Kafka port accept only the producer, the collector, the alert sender, and pods in the release namespace that have the label distributed-logger/client=FULL_NAME.
   enabled: false
   # Allow all sources to reach the API and the Kafka port, for example through a LoadBalancer Service.
   apiForAll: false
@@ -478,6 +519,8 @@ networkPolicy:
   monitoringNamespace: {}
   # Ports that the loggers can connect to at any address when a bucket is configured, in addition to the port in bucket.endpoint. List the ports of AWS, of your proxy, or of the pods behind the endpoint's Service.
   bucketPorts: [443]
+  # Ports that the alert sender can connect to at any address, in addition to the ports in alerts.alertmanagers. List the ports of the pods behind the Service of Alertmanager.
+  alertmanagerPorts: [9093]
   kubernetesApi:
     # Address ranges (CIDRs) of the Kubernetes API that the loggers and the collector can connect to. Empty: any address, on the ports in networkPolicy.kubernetesApi.ports.
     cidrs: []
@@ -485,7 +528,7 @@ networkPolicy:
     ports: [443, 6443]
 
 monitoring:
-  # Create a ServiceMonitor for the loggers, and PodMonitors for the producer, the collector and the bundled Consul. Requires the Prometheus Operator.
+  # Create a ServiceMonitor for the loggers, and PodMonitors for the producer, the collector, the alert sender and the bundled Consul. Requires the Prometheus Operator.
   enabled: false
   # Scrape interval.
   interval: 15s
@@ -560,4 +603,4 @@ rollout:
 extraObjects: []
 
 # Do not change this value. After `helm upgrade --reuse-values`, a newer chart uses it to determine which of its default values are missing.
-valuesRevision: 15
+valuesRevision: 16

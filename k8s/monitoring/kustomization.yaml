@@ -1,4 +1,4 @@
-# A small Prometheus and Grafana for the release of k8s/base and skaffold.yaml, to try the monitoring on kind:
+# A small Prometheus, Alertmanager and Grafana for the release of k8s/base and skaffold.yaml, to try the monitoring on kind:
 #   kubectl apply --namespace NAMESPACE --kustomize k8s/monitoring
 # All data is lost at a restart, and whoever may forward a port to the pod sees all logs. See docs/how-to/monitor.md.
 apiVersion: kustomize.config.k8s.io/v1beta1
@@ -13,6 +13,9 @@ configMapGenerator:
     files:
       - files/prometheus.yaml
       - files/alerts.yaml
+  - name: distributed-logger-alertmanager
+    files:
+      - files/alertmanager.yaml
   - name: distributed-logger-grafana
     files:
       - files/datasource.yaml

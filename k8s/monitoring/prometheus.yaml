@@ -54,8 +54,41 @@ spec:
       port: 3000
       targetPort: grafana
 ---
-# Neither program asks for a login, and both show what only some may read. So they share a pod and listen on 127.0.0.1, where only
-# `kubectl port-forward` reaches them.
+apiVersion: v1
+kind: Service
+metadata:
+  name: distributed-logger-alertmanager
+spec:
+  selector:
+    app.kubernetes.io/name: prometheus
+    app.kubernetes.io/instance: distributed-logger-monitoring
+  ports:
+    - name: http
+      port: 9093
+      targetPort: alertmanager
+---
+# Alerts quote log lines, so only the alert sender may connect to Alertmanager. This needs a network plugin that enforces policies.
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: distributed-logger-alertmanager
+spec:
+  podSelector:
+    matchLabels:
+      app.kubernetes.io/name: prometheus
+      app.kubernetes.io/instance: distributed-logger-monitoring
+  policyTypes: [Ingress]
+  ingress:
+    - from:
+        - podSelector:
+            matchLabels:
+              app.kubernetes.io/name: distributed-logger
+              app.kubernetes.io/component: alerts
+      ports:
+        - port: 9093
+---
+# None of these programs asks for a login, and all show what only some users may read. So they share a pod, and Prometheus and Grafana
+# listen on 127.0.0.1, where only `kubectl port-forward` reaches them.
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -177,6 +210,37 @@ spec:
               mountPath: /var/lib/grafana
             - name: tmp
               mountPath: /tmp
+        - name: alertmanager
+          image: prom/alertmanager:v0.28.1
+          args:
+            - --config.file=/etc/alertmanager/alertmanager.yaml
+            - --storage.path=/alertmanager
+            # A single replica.
+            - --cluster.listen-address=
+          ports:
+            - name: alertmanager
+              containerPort: 9093
+          readinessProbe:
+            httpGet:
+              path: /-/ready
+              port: alertmanager
+            timeoutSeconds: 3
+          resources:
+            requests:
+              cpu: 10m
+              memory: 32Mi
+            limits:
+              memory: 256Mi
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities:
+              drop: [ALL]
+          volumeMounts:
+            - name: alertmanager-config
+              mountPath: /etc/alertmanager
+            - name: alertmanager-data
+              mountPath: /alertmanager
       volumes:
         - name: config
           configMap:
@@ -213,4 +277,15 @@ spec:
         - name: grafana-data
           emptyDir: {}
         - name: tmp
+          emptyDir: {}
+        # A Secret with the key alertmanager.yaml replaces the default configuration.
+        - name: alertmanager-config
+          projected:
+            sources:
+              - configMap:
+                  name: distributed-logger-alertmanager
+              - secret:
+                  name: distributed-logger-alertmanager
+                  optional: true
+        - name: alertmanager-data
           emptyDir: {}

@@ -164,6 +164,10 @@ function invocationOf(parsed: Parent, typed: GlobalOptions, environment: Environ
           ? caOf('DLOG_CA_FILE', environment.DLOG_CA_FILE)
           : caOf('--ca-file', given.caFile)),
       },
+      secretFiles: {
+        token: tokenFileOf(given, environment),
+        ca: (given.caFile ?? environment.DLOG_CA_FILE) || undefined,
+      },
       local: given.kube || targets.target || targets.consul ? [] : LOCAL_URLS,
       ...(given.kube && !asksForKube && { withoutKubeconfig: LOCAL_URLS }),
       tokensDir: (!namesLoggers && !namesToken && environment.DLOG_API_TOKENS_DIR) || null,
@@ -258,6 +262,9 @@ function tokenOf({ token, tokenFile }: GlobalOptions, environment: Environment):
   if (variable) return { token: printable('DLOG_TOKEN', variable) };
   return file ? { token: tokenIn('DLOG_TOKEN_FILE', file) } : {};
 }
+
+const tokenFileOf = ({ token, tokenFile }: GlobalOptions, environment: Environment): string | undefined =>
+  tokenFile ?? ((token === undefined && !environment.DLOG_TOKEN && environment.DLOG_TOKEN_FILE) || undefined);
 
 const tokenIn = (source: string, file: string): string => printable(source, textIn(source, file));
 

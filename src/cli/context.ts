@@ -47,6 +47,8 @@ export interface Invocation<Options = unknown> {
   /** The command's own options. */
   readonly options: Options;
   readonly client: Pick<ClientOptions, 'target' | 'consul' | 'topic' | 'partition' | 'token' | 'ca'>;
+  /** The files that `client.token` and `client.ca` came from, for a command that runs long enough to see them replaced. */
+  readonly secretFiles: { readonly token: string | undefined; readonly ca: string | undefined };
   /** Where a logger may listen on this machine, if nothing names the loggers; otherwise empty. `run` looks which one does. */
   readonly local: readonly string[];
   /** The same for a command that only assumes `--kube`, in case that this machine has no kubeconfig. */

@@ -11,6 +11,7 @@ import {
 } from '../config.ts';
 import { messageOf } from '../errors.ts';
 import { jsonLog } from '../lib/json-log.ts';
+import { startProbes } from '../lib/probes.ts';
 import { asSettingError, EXIT_SOFTWARE, type Running } from '../lib/program.ts';
 import { withoutUserInfo } from '../lib/text.ts';
 import { Pace } from '../load/index.ts';
@@ -24,7 +25,6 @@ import {
 } from '../security/index.ts';
 import { VERSION } from '../version.ts';
 import { createProducerMetrics } from './metrics.ts';
-import { startProbes } from './probes.ts';
 import { Report } from './report.ts';
 import { Numbering, Series } from './series.ts';
 

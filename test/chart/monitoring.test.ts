@@ -82,9 +82,10 @@ describe('the alerts in the chart', () => {
   });
 
   it('use existing metrics of this release only', () => {
-    const [loggers, consul, collectors, any] = ['', '-consul', '-collector', '(-consul|-collector)?'].map(
+    const jobs = ['', '-consul', '-collector', '-alerts', '(-consul|-collector|-alerts)?'];
+    const [loggers, consul, collectors, sender, any] = jobs.map(
       (job) => new RegExp(`^job="${name}${job}",namespace="logs",logger_cluster="${name}"`),
-    ) as [RegExp, RegExp, RegExp, RegExp];
+    ) as [RegExp, RegExp, RegExp, RegExp, RegExp];
     for (const { alert, expr } of rules) {
       assert.deepEqual(unknownMetrics(expr), [], alert);
       const selectors = [...expr.matchAll(/(\w+)\{([^}]*)\}/g)];
@@ -93,6 +94,7 @@ describe('the alerts in the chart', () => {
         if (metric === 'kube_statefulset_replicas')
           assert.equal(selector, `namespace="logs",statefulset="${name}"`, alert);
         else if (metric?.startsWith('otelcol_')) assert.match(selector, collectors);
+        else if (metric?.startsWith('distributed_logger_alerts_')) assert.match(selector, sender);
         else assert.match(selector, metric?.startsWith('consul_') ? consul : metric === 'up' ? any : loggers);
     }
     assert.deepEqual(unknownMetrics('sum(distributed_logger_nothing{})'), ['distributed_logger_nothing']);
@@ -213,7 +215,7 @@ describe('k8s/monitoring', () => {
     const objects = manifests(text);
     for (const { metadata } of objects) assert.equal(metadata.namespace, undefined, metadata.name);
     const [[owner, { spec: pod }], ...others] = pods(objects);
-    assert.deepEqual([pod.containers.length, others], [2, []]);
+    assert.deepEqual([pod.containers.length, others], [3, []]);
     for (const container of pod.containers) {
       assert.match(container.image, /:v?\d+\.\d+\.\d+$/, owner);
       assert.equal(pod.securityContext?.runAsNonRoot, true, owner);
@@ -262,8 +264,13 @@ describe('k8s/monitoring', () => {
   it('gives only the chart’s pods the labels that rules and dashboard use', async () => {
     const config = parse(await readFile('k8s/monitoring/files/prometheus.yaml', 'utf8')) as Config;
     const relabel = config.scrape_configs[0]?.relabel_configs ?? [];
-    const objects = await render({ release: name, values: { collector: { enabled: true } } });
-    const found = pods(objects).map(([owner, { metadata, spec: pod }]) => {
+    const values = {
+      collector: { enabled: true, events: true },
+      alerts: { alertmanagers: ['http://a:9093'] },
+    };
+    const objects = await render({ release: name, values });
+    const withoutEvents = pods(objects).filter(([owner]) => !owner.endsWith('-events'));
+    const found = withoutEvents.map(([owner, { metadata, spec: pod }]) => {
       const meta: Record<string, string> = {
         __meta_kubernetes_pod_phase: 'Running',
         __meta_kubernetes_namespace: 'logs',
@@ -284,6 +291,7 @@ describe('k8s/monitoring', () => {
         .sort(),
       [
         [name, `StatefulSet/${name}`, undefined, undefined],
+        [`${name}-alerts`, `Deployment/${name}-alerts`, undefined, undefined],
         [`${name}-collector`, `DaemonSet/${name}-collector`, undefined, undefined],
         [`${name}-consul`, `StatefulSet/${name}-consul`, ...consulPath],
         [`${name}-producer`, `Deployment/${name}-producer`, undefined, undefined],

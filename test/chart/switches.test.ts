@@ -24,6 +24,14 @@ async function contexts(): Promise<Readonly<Record<Context, Values>>> {
       collector: { enabled: true, tokenSecret: { name: 'collector' }, caSecret: { name: 'ca' } },
       monitoring: { ...monitoring, datasource: { enabled: true } },
     }),
+    alerting: merged(secure, {
+      collector: { enabled: true, events: true },
+      alerts: {
+        alertmanagers: ['https://alertmanager:9093'],
+        tokenSecret: { name: 'reader' },
+        caSecret: { name: 'ca' },
+      },
+    }),
     external: {
       consul: {
         enabled: false,

@@ -19,9 +19,10 @@ export interface Switch {
 
 /**
  * The chart's defaults; values-secure.yaml with monitoring; an external Consul; Kafka's clients, also from
- * outside; an Ingress and an HTTPRoute; the secure one with the collector and data sources.
+ * outside; an Ingress and an HTTPRoute; the secure one with the collector and data sources; and the secure
+ * one with the alert sender.
  */
-export type Context = 'plain' | 'secure' | 'external' | 'kafka' | 'routed' | 'collected';
+export type Context = 'plain' | 'secure' | 'external' | 'kafka' | 'routed' | 'collected' | 'alerting';
 
 const LOGGERS = 'StatefulSet/';
 const SETTINGS = 'ConfigMap/';
@@ -57,6 +58,14 @@ const ofCollector = (value: unknown, line: string, ...alsoChanges: string[]): Sw
   within: 'collected',
   line,
   changes: [COLLECTOR, ...alsoChanges],
+});
+
+const ofAlerts = (value: unknown, line: string, along = {}): Switch => ({
+  value,
+  within: 'alerting',
+  along,
+  line,
+  changes: ['Deployment/-alerts'],
 });
 
 const ofExport = (value: unknown, line: string): Switch => ({
@@ -338,6 +347,33 @@ export const SWITCHES: Readonly<Record<string, Switch>> = {
   'export.retentionMs': ofExport('2d', '- --retention=2880m'),
   'export.resources': ofExport({ requests: { cpu: '7' } }, 'cpu: "7"'),
   'export.podAnnotations': ofExport({ 'example.com/a': 'b' }, 'example.com/a: b'),
+  'alerts.alertmanagers': ofAlerts(['https://other:9093'], '- --alertmanager=https://other:9093'),
+  'alerts.namespaces': ofAlerts(['shop'], '- --namespace=shop'),
+  'alerts.kinds': ofAlerts(['crash'], '- --kind=crash'),
+  'alerts.omitCause': ofAlerts(true, '- --omit-cause'),
+  'alerts.externalUrl': ofAlerts('https://logs.test/', '- --external-url=https://logs.test'),
+  'alerts.tokenSecret.name': ofAlerts('other', 'secretName: other'),
+  'alerts.tokenSecret.key': ofAlerts('other', '- --token-file=/secrets/token/other'),
+  'alerts.caSecret.name': ofAlerts('other', 'secretName: other'),
+  'alerts.caSecret.key': ofAlerts('other', '- --alertmanager-ca-file=/secrets/alertmanager-ca/other'),
+  'alerts.bearerTokenSecret.name': ofAlerts('other', 'secretName: other'),
+  'alerts.bearerTokenSecret.key': ofAlerts(
+    'other',
+    '- --alertmanager-token-file=/secrets/alertmanager-token/other',
+    {
+      alerts: { bearerTokenSecret: { name: 'bearer' } },
+    },
+  ),
+  'alerts.basicAuthSecret.name': ofAlerts('other', 'secretName: other'),
+  'alerts.resources': ofAlerts({ requests: { cpu: '7' } }, 'cpu: "7"'),
+  'alerts.podAnnotations': ofAlerts({ 'example.com/a': 'b' }, 'example.com/a: b'),
+  'alerts.podLabels': ofAlerts({ team: 'blue' }, 'team: blue'),
+  'networkPolicy.alertmanagerPorts': {
+    value: [9095],
+    within: 'alerting',
+    line: '- port: 9095',
+    changes: ['NetworkPolicy/-alerts'],
+  },
   'networkPolicy.bucketPorts': {
     value: [9000],
     within: 'secure',

@@ -93,6 +93,13 @@ const reading = collector('otelcol_fileconsumer_reading_files');
 const queue = (what: string): string =>
   collector(`otelcol_exporter_queue_${what}`, ',exporter="otlp_http/pods"');
 
+/** A metric of the alert sender. */
+const sender = (metric: string, more = ''): string =>
+  `${metric}{${labels('alerts-a', more).replace('job="distributed-logger"', 'job="distributed-logger-alerts"')}}`;
+const searching = sender('distributed_logger_alerts_searching');
+const delivering = (to: string): string =>
+  sender('distributed_logger_alerts_delivering', `,alertmanager="${to}"`);
+
 const GIGABYTE = 1e9;
 
 const expiry = (pod: string, use: string): string =>
@@ -149,6 +156,10 @@ export function healthy(different: SeriesSet = {}, size = 3): SeriesSet {
     [stuck]: always(0),
     ...consulServers(size === 1 ? [0] : SERVERS),
     [collector('up')]: always(1),
+    [sender('up')]: always(1),
+    [searching]: always(1),
+    [delivering('a')]: always(1),
+    [delivering('b')]: always(1),
     [reading]: always(0),
     [queue('size')]: always(10),
     [queue('capacity')]: always(1000),
@@ -219,6 +230,9 @@ const backupOld = about('BackupOld');
 const bucketDamaged = about('BucketDamaged');
 const errors = about('AppendErrors');
 const behind = about('CollectorBehind');
+const senderDown = about('AlertSenderDown');
+const cannotSearch = about('AlertSenderCannotSearch');
+const cannotDeliver = about('AlertSenderCannotDeliver');
 const missing = about('ScrapeMissing');
 
 const isLeader = (pod: string): string => name('is_leader', pod);
@@ -427,6 +441,14 @@ export const CASES: readonly AlertCase[] = [
   }),
   behind(0, 'a burst takes 3 minutes', { [reading]: since(3, 1, 0), [queue('size')]: since(3, 900, 10) }),
   behind(0, 'it is busy, but pauses', { [reading]: `${'1 1 1 0 '.repeat(STEPS / 4)}1` }),
+  senderDown(1, 'it has not answered for 5 minutes', { [sender('up')]: since(5, 0, 1) }),
+  senderDown(1, 'its pod is gone', { [sender('up')]: gone(6, 1) }),
+  senderDown(0, 'its pod is being replaced', { [sender('up')]: gone(3, 1) }),
+  senderDown(0, 'it was disabled over an hour ago', { [sender('up')]: gone(70, 1) }),
+  cannotSearch(1, 'for 5 minutes', { [searching]: since(5, 0, 1) }),
+  cannotSearch(0, 'for two rounds', { [searching]: since(1, 0, 1) }),
+  cannotDeliver(1, 'to one of two replicas for 5 minutes', { [delivering('b')]: since(5, 0, 1) }),
+  cannotDeliver(0, 'while a replica restarts', { [delivering('b')]: since(2, 0, 1) }),
   missing(1, 'one logger has not answered for 2 minutes', { [up(second)]: since(2, 0, 1) }),
   missing(1, 'a Consul server has not answered for 2 minutes', { [server('up', 2)]: since(2, 0, 1) }),
   missing(1, 'one logger is not among the targets any more', { [up(second)]: gone(3, 1) }),

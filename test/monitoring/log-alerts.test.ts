@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { viewIn } from '../../src/page/view.js';
+import { startAlertmanager } from '../support/alertmanager.ts';
 import { rowsOf, send } from '../support/api.ts';
 import { podOf } from '../support/collected-lines.ts';
 import { testConsul } from '../support/consul.ts';
@@ -15,7 +16,7 @@ import { Loggers } from '../support/loggers.ts';
 import { PODS_SETTINGS } from '../support/namespaces.ts';
 import { Prometheus } from '../support/prometheus.ts';
 import { RbacDouble } from '../support/rbac.ts';
-import { startAlertmanager, startVmalert } from '../support/vmalert.ts';
+import { startVmalert } from '../support/vmalert.ts';
 
 const ACCOUNT = 'system:serviceaccount:logs:vmalert';
 const ADMIN = { authorization: 'Bearer admin' };

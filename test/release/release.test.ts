@@ -205,7 +205,7 @@ describe('a release', () => {
 
   step("raises the alert guide's alert for a container that has failed", async () => {
     if (LAB) await loadVmalertImage(join(root, 'vmalert'));
-    const [[apply]] = blocksOf('alert.md');
+    const [apply] = blocksOf('alert.md').find(([first]) => first.endsWith('--kustomize docs/how-to/alerts'));
     await shell(apply);
     await shell('kubectl rollout status deployment/vmalert --timeout 3m');
     const pod = (

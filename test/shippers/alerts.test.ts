@@ -3,11 +3,12 @@ import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { startAlertmanager } from '../support/alertmanager.ts';
 import { testConsul } from '../support/consul.ts';
 import { eventually } from '../support/eventually.ts';
 import { get } from '../support/manifests.ts';
 import { render } from '../support/tools.ts';
-import { GUIDE, startAlertmanager, startVmalert } from '../support/vmalert.ts';
+import { GUIDE, startVmalert } from '../support/vmalert.ts';
 import { setUp, TIME, written } from './collector-node.ts';
 import { directoryOf } from './shipping.ts';
 

@@ -158,8 +158,10 @@ describe('the Kubernetes tutorial', () => {
 
   step('Prometheus names the new leader', async () => {
     await enter(/k8s\/monitoring/);
-    // The lab has no Grafana.
-    const patch = '[{"op":"remove","path":"/spec/template/spec/containers/1"}]';
+    // The lab has no images of Grafana and Alertmanager.
+    const patch = JSON.stringify(
+      [2, 1].map((at) => ({ op: 'remove', path: `/spec/template/spec/containers/${at}` })),
+    );
     if (LAB)
       await project.shell(`kubectl patch deployment ${NAME}-prometheus --type json --patch '${patch}'`);
     await enter(/^kubectl wait/);

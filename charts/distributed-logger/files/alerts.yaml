@@ -1,6 +1,7 @@
 # The alerts as a Prometheus rule file with placeholders: <loggers> is the selector of this release's loggers, <statefulset> that of
 # their StatefulSet in kube-state-metrics, <consul> and <collectors> those of the chart's own Consul servers and collectors. The others
 # are values of the same name under monitoring.rules.thresholds. Each alert has a page in docs/how-to/runbooks.
+# <sender> selects the alert sender, and <senderReplicas> is 1 if the release has one.
 #
 # A range such as rate(x[5m]) still contains samples of deleted pods. `and x` keeps only the pods that exist now, so that an alert
 # ends when its pod is replaced.
@@ -467,6 +468,49 @@ groups:
           description: >-
             The newest lines of its node are not stored yet. They are lost if the kubelet deletes their files first.
           runbook_url: <runbooks>/collector-behind.md
+
+      - alert: DistributedLoggerAlertSenderDown
+        # The rules in k8s/monitoring do not know the values of the release, so a sender is also expected if there recently was one.
+        expr: |-
+          up{<sender>} == 0
+          or
+          (
+            absent(up{<sender>})
+            and on () (vector(<senderReplicas>) > 0 or count(count_over_time(up{<sender>}[1h])))
+            unless on () kube_statefulset_replicas{<statefulset>} == 0
+          )
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: The alert sender of {{ $labels.logger_cluster }} is down
+          description: >-
+            Nobody is notified about broken workloads. Alerts that are firing resolve after an hour, even if their problems continue.
+          runbook_url: <runbooks>/alert-sender.md
+
+      - alert: DistributedLoggerAlertSenderCannotSearch
+        expr: |-
+          distributed_logger_alerts_searching{<sender>} == 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: The alert sender of {{ $labels.logger_cluster }} cannot search the logs
+          description: >-
+            Nobody is notified about newly broken workloads. Alerts that are firing stay as they are.
+          runbook_url: <runbooks>/alert-sender.md
+
+      - alert: DistributedLoggerAlertSenderCannotDeliver
+        expr: |-
+          distributed_logger_alerts_delivering{<sender>} == 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: The alert sender of {{ $labels.logger_cluster }} cannot deliver to {{ $labels.alertmanager }}
+          description: >-
+            This Alertmanager receives no alerts about broken workloads. Those that it has resolve after an hour, even if their problems continue.
+          runbook_url: <runbooks>/alert-sender.md
 
       - alert: DistributedLoggerScrapeMissing
         expr: |-

@@ -355,3 +355,31 @@
 - collector:
     multilineExcludePods: []
     flushInterval: ""
+- alerts:
+    alertmanagers: []
+    namespaces: []
+    kinds: []
+    omitCause: false
+    externalUrl: ""
+    tokenSecret:
+      name: ""
+      key: token
+    caSecret:
+      name: ""
+      key: ca.crt
+    bearerTokenSecret:
+      name: ""
+      key: token
+    basicAuthSecret:
+      name: ""
+    resources:
+      requests:
+        cpu: 10m
+        memory: 64Mi
+      limits:
+        memory: 256Mi
+    podAnnotations: {}
+    podLabels: {}
+  networkPolicy:
+    alertmanagerPorts:
+      - 9093

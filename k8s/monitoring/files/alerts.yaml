@@ -378,6 +378,40 @@ groups:
         for: 5m
         labels:
           severity: warning
+      - alert: DistributedLoggerAlertSenderDown
+        annotations:
+          description: Nobody is notified about broken workloads. Alerts that are firing resolve after an hour, even if their problems continue.
+          runbook_url: docs/how-to/runbooks/alert-sender.md
+          summary: The alert sender of {{ $labels.logger_cluster }} is down
+        expr: |-
+          up{job="distributed-logger-alerts",logger_cluster="distributed-logger"} == 0
+          or
+          (
+            absent(up{job="distributed-logger-alerts",logger_cluster="distributed-logger"})
+            and on () (vector(0) > 0 or count(count_over_time(up{job="distributed-logger-alerts",logger_cluster="distributed-logger"}[1h])))
+            unless on () kube_statefulset_replicas{statefulset="distributed-logger"} == 0
+          )
+        for: 5m
+        labels:
+          severity: warning
+      - alert: DistributedLoggerAlertSenderCannotSearch
+        annotations:
+          description: Nobody is notified about newly broken workloads. Alerts that are firing stay as they are.
+          runbook_url: docs/how-to/runbooks/alert-sender.md
+          summary: The alert sender of {{ $labels.logger_cluster }} cannot search the logs
+        expr: distributed_logger_alerts_searching{job="distributed-logger-alerts",logger_cluster="distributed-logger"} == 0
+        for: 5m
+        labels:
+          severity: warning
+      - alert: DistributedLoggerAlertSenderCannotDeliver
+        annotations:
+          description: This Alertmanager receives no alerts about broken workloads. Those that it has resolve after an hour, even if their problems continue.
+          runbook_url: docs/how-to/runbooks/alert-sender.md
+          summary: The alert sender of {{ $labels.logger_cluster }} cannot deliver to {{ $labels.alertmanager }}
+        expr: distributed_logger_alerts_delivering{job="distributed-logger-alerts",logger_cluster="distributed-logger"} == 0
+        for: 5m
+        labels:
+          severity: warning
       - alert: DistributedLoggerScrapeMissing
         annotations:
           description: One does not answer, or is not among the targets{{ with $labels.pod }} ({{ . }}){{ end }}. The other alerts do not cover it.

@@ -1,10 +1,14 @@
-# Finds the loggers, the producer, the collectors and Consul by their labels, in its own namespace. It sets the same labels as the
-# chart's monitors. If the cluster of loggers has another name than the release, change logger_cluster.
+# Finds the loggers, the producer, the collectors, the alert sender and Consul by their labels, in its own namespace. It sets the same
+# labels as the chart's monitors. If the cluster of loggers has another name than the release, change logger_cluster.
 global:
   scrape_interval: 5s
   evaluation_interval: 5s
 rule_files:
   - alerts.yaml
+alerting:
+  alertmanagers:
+    - static_configs:
+        - targets: [127.0.0.1:9093]
 scrape_configs:
   - job_name: distributed-logger-pods
     authorization:
@@ -18,7 +22,7 @@ scrape_configs:
           - __meta_kubernetes_pod_label_app_kubernetes_io_name
           - __meta_kubernetes_pod_label_app_kubernetes_io_component
           - __meta_kubernetes_pod_container_port_name
-        regex: distributed-logger;((logger|producer|consul);http|collector;metrics)
+        regex: distributed-logger;((logger|producer|alerts|consul);http|collector;metrics)
         action: keep
       # Ignore pods that have ended.
       - source_labels: [__meta_kubernetes_pod_phase]
@@ -29,9 +33,9 @@ scrape_configs:
         target_label: job
         replacement: distributed-logger
       - source_labels: [__meta_kubernetes_pod_label_app_kubernetes_io_component]
-        regex: producer
+        regex: (producer|alerts)
         target_label: job
-        replacement: distributed-logger-producer
+        replacement: distributed-logger-$1
       - source_labels: [__meta_kubernetes_pod_label_app_kubernetes_io_component]
         regex: collector
         target_label: job

@@ -4,6 +4,7 @@ import { TROUBLE_PARAMETERS } from '../../contract/trouble.ts';
 import { wholeNumber } from '../../lib/option-values.ts';
 import { grouped } from '../../lib/text.ts';
 import { groupsByCause, wordingOf } from '../../page/trouble-groups.js';
+import { ALERTS_PER_SEVERITY, checkAlertOptions, withAlertOptions } from '../alerts/options.ts';
 import type { Invocation } from '../context.ts';
 import { examples, type OptionsOf, type Parent, runs } from '../definition.ts';
 import { CliError } from '../failures.ts';
@@ -16,7 +17,7 @@ import { kubectlQueryOf, labelTermsOf, oneOf } from './pod-query.ts';
 /** Gives the text that ends a row, with which a reader finds its example. */
 export type PlaceOf = (example: SearchPattern['example']) => string;
 
-const troubleCommand = (dlog: Parent) =>
+const listCommand = (dlog: Parent) =>
   withMatchOptions(dlog.command('trouble'))
     .summary('list failing workloads and their causes')
     .description(
@@ -31,10 +32,19 @@ const troubleCommand = (dlog: Parent) =>
     .option('-A, --all-namespaces', 'include all namespaces that you can read')
     .option(
       '--limit <n>',
-      `print this many workloads (default: ${TROUBLE_PARAMETERS.limit.default})`,
+      `print this many workloads (default: ${TROUBLE_PARAMETERS.limit.default}); with --alertmanager, the maximum number of alerts of each severity (default: ${ALERTS_PER_SEVERITY})`,
       wholeNumber(1, TROUBLE_PARAMETERS.limit.max),
-    )
-    .addHelpText('after', examples('dlog trouble -A', 'dlog trouble -n shop --since 12h'));
+    );
+
+const troubleCommand = (dlog: Parent) =>
+  withAlertOptions(listCommand(dlog)).addHelpText(
+    'after',
+    examples(
+      'dlog trouble -A',
+      'dlog trouble -n shop --since 12h',
+      'dlog trouble -A --alertmanager http://localhost:9093',
+    ),
+  );
 
 type TroubleOptions = OptionsOf<typeof troubleCommand>;
 
@@ -46,7 +56,17 @@ export const workloadsQueryOf = ({ operands, podNamespaces, podSelector }: Invoc
 
 export function addTroubleCommand(dlog: Parent): void {
   const act = (context: SearchContext<TroubleOptions>) => trouble(context, context.invocation.options.limit);
-  runs(troubleCommand(dlog), { ...searching(act, undefined, workloadsQueryOf), followsKubectl: true });
+  const list = searching<TroubleOptions>(act, checkAlertOptions, workloadsQueryOf);
+  runs(troubleCommand(dlog), {
+    ...list,
+    followsKubectl: true,
+    async act(context) {
+      if (context.invocation.options.alertmanager === undefined) return await list.act(context);
+      // Only the sender loads the metrics library.
+      const { sendAlerts } = await import('../alerts/command.ts');
+      await sendAlerts(context, workloadsQueryOf(context.invocation).query);
+    },
+  });
 }
 
 export async function trouble(context: SearchContext, limit?: number, placeOf?: PlaceOf): Promise<void> {

@@ -8,6 +8,11 @@ job="distributed-logger",namespace={{ .Release.Namespace | quote }},logger_clust
 {{- include "distributed-logger.metricsSelector" . | replace "job=\"distributed-logger\"" "job=\"distributed-logger-consul\"" -}}
 {{- end -}}
 
+{{/* The same for the alert sender. */}}
+{{- define "distributed-logger.senderMetricsSelector" -}}
+{{- include "distributed-logger.metricsSelector" . | replace "job=\"distributed-logger\"" "job=\"distributed-logger-alerts\"" -}}
+{{- end -}}
+
 {{/* The same for the collectors, which may be in another namespace. */}}
 {{- define "distributed-logger.collectorMetricsSelector" -}}
 job="distributed-logger-collector",namespace={{ include "distributed-logger.collectorNamespace" . | quote }},logger_cluster={{ include "distributed-logger.cluster" . | quote }}

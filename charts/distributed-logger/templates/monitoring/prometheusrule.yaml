@@ -4,6 +4,8 @@
 {{- $rules := $.Files.Get "files/alerts.yaml" | replace "<loggers>" (include "distributed-logger.metricsSelector" $) }}
 {{- $rules = $rules | replace "<consul>" (include "distributed-logger.consulMetricsSelector" $) }}
 {{- $rules = $rules | replace "<collectors>" (include "distributed-logger.collectorMetricsSelector" $) }}
+{{- $rules = $rules | replace "<sender>" (include "distributed-logger.senderMetricsSelector" $) }}
+{{- $rules = $rules | replace "<senderReplicas>" (empty $.Values.alerts.alertmanagers | ternary "0" "1") }}
 {{- $rules = $rules | replace "<statefulset>" (include "distributed-logger.statefulSetSelector" $) }}
 {{- $rules = $rules | replace "<runbooks>" (.runbooks | trimSuffix "/") }}
 {{- range $name, $value := .thresholds }}

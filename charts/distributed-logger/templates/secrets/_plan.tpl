@@ -32,6 +32,10 @@ distributed-logger/generated-for: {{ include "distributed-logger.fullname" . }}
 {{- if $values.collector.topicPerNamespace }}{{ $topics = printf "%s,%s.*" $topics $values.collector.topic }}{{ end -}}
 {{- include "distributed-logger.planToken" (list . "collector" $values.collector.tokenSecret (list "produce") $topics) -}}
 {{- include "distributed-logger.planToken" (list . "grafana" dict (list "read") $topics) -}}
+{{- if $values.alerts.alertmanagers -}}
+{{- /* The read role can also move the offsets of consumer groups, so the token is limited to a group that nobody uses. */ -}}
+{{- include "distributed-logger.planToken" (list . "alerts" $values.alerts.tokenSecret (list "read") (print $topics ",remote-pods.* groups=chart-alerts")) -}}
+{{- end -}}
 {{- end -}}
 {{- $peers := list (printf "*.%s-headless.%s.svc" $fullname .Release.Namespace) -}}
 {{- /* The register of a release that ran without TLS has the short names. */ -}}

@@ -1,15 +1,14 @@
-// The producer's HTTP server for probes and metrics. The producer is live if it answers, and ready if its messages are
-// acknowledged.
+// The HTTP server for probes and metrics in the producer and the alert sender. A program is live if this server responds.
 
 import { once } from 'node:events';
 import type { Server, ServerResponse } from 'node:http';
 import type { AddressInfo, Socket } from 'node:net';
-import { createServer } from '../lib/node-http.ts';
+import { createServer } from './node-http.ts';
 
 export interface ProbesParts {
   readonly host: string;
   readonly port: number;
-  /** Null if the producer is ready, otherwise the reason. */
+  /** Null if the program is ready, otherwise the reason. */
   readonly notReady: () => string | null;
   readonly metrics: () => Promise<{ contentType: string; body: string }>;
 }

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { connect } from 'node:net';
 import { test } from 'node:test';
-import { startProbes } from '../../../src/producer/probes.ts';
+import { startProbes } from '../../../src/lib/probes.ts';
 import { until } from '../../support/until.ts';
 
 test('idle connections are limited and do not block probes', async (t) => {

@@ -1,0 +1,105 @@
+{{/* The metadata of the alert sender's objects. */}}
+{{- define "distributed-logger.alertsMetadata" -}}
+name: {{ include "distributed-logger.fullname" . }}-alerts
+namespace: {{ quote .Release.Namespace }}
+labels:
+  {{- include "distributed-logger.labels" (list . "alerts") | nindent 2 }}
+{{- end -}}
+
+{{/* Errors for values with which the sender would run, but would miss problems or have too many permissions. */}}
+{{- define "distributed-logger.validateAlerts" -}}
+{{- $alerts := .Values.alerts -}}
+{{- if not (and .Values.collector.enabled .Values.collector.events) -}}
+{{- fail "alerts.alertmanagers needs collector.enabled and collector.events, because crashes are found in pod logs and Kubernetes Events. values-pods.yaml sets both" -}}
+{{- end -}}
+{{- if and .Values.api.tokens.secretName (not $alerts.tokenSecret.name) -}}
+{{- fail "alerts.tokenSecret.name must be set: the alert sender needs its own token, with only the read role. Or set secrets.generate. See docs/reference/alerts.md" -}}
+{{- end -}}
+{{- if and $alerts.tokenSecret.name (deepEqual $alerts.tokenSecret .Values.api.tokens.clientSecret) -}}
+{{- fail "alerts.tokenSecret must not be api.tokens.clientSecret, because that token can also append" -}}
+{{- end -}}
+{{- if and $alerts.bearerTokenSecret.name $alerts.basicAuthSecret.name -}}
+{{- fail "alerts.bearerTokenSecret and alerts.basicAuthSecret cannot be used together" -}}
+{{- end -}}
+{{- end -}}
+
+{{/* The address of the web UI outside the cluster. Empty if it is unknown. A route does not show whether its Gateway uses TLS. */}}
+{{- define "distributed-logger.externalUrl" -}}
+{{- $urls := list .Values.alerts.externalUrl -}}
+{{- if .Values.ingress.enabled -}}
+{{- range $rule := .Values.ingress.hosts -}}
+{{- $scheme := "http" -}}
+{{- range $.Values.ingress.tls -}}
+{{- if or (not .hosts) (has $rule.host .hosts) (has (regexReplaceAll "^[^.]+" ($rule.host | default "") "*") .hosts) }}{{ $scheme = "https" }}{{ end -}}
+{{- end -}}
+{{- $path := $rule.paths | default (list "/") | first -}}
+{{- if $rule.host }}{{ $urls = append $urls (printf "%s://%s%s" $scheme $rule.host $path) }}{{ end -}}
+{{- end -}}
+{{- end -}}
+{{- if .Values.httpRoute.enabled -}}
+{{- $path := dig "path" "value" "/" (.Values.httpRoute.matches | default (list dict) | first) -}}
+{{- range .Values.httpRoute.hostnames }}{{ $urls = append $urls (printf "https://%s%s" . $path) }}{{ end -}}
+{{- end -}}
+{{- $usable := list -}}
+{{- /* A wildcard host or a regular expression as the path is no address. */ -}}
+{{- range $urls }}{{ if regexMatch "^[^*()|$?^]+$" . }}{{ $usable = append $usable . }}{{ end }}{{ end -}}
+{{- with $usable }}{{ first . | trimSuffix "/" }}{{ end -}}
+{{- end -}}
+
+{{/* The Secrets that the sender mounts, as JSON: the name and the keys for each volume. */}}
+{{- define "distributed-logger.alertsSecrets" -}}
+{{- $alerts := .Values.alerts -}}
+{{- $secrets := dict -}}
+{{- with .Values.api.tls.secretName }}{{ $_ := set $secrets "api-ca" (dict "name" . "keys" (list "ca.crt")) }}{{ end -}}
+{{- range $volume, $secret := dict "token" $alerts.tokenSecret "alertmanager-ca" $alerts.caSecret "alertmanager-token" $alerts.bearerTokenSecret -}}
+{{- with $secret.name }}{{ $_ := set $secrets $volume (dict "name" . "keys" (list $secret.key)) }}{{ end -}}
+{{- end -}}
+{{- with $alerts.basicAuthSecret.name }}{{ $_ := set $secrets "alertmanager-login" (dict "name" . "keys" (list "username" "password")) }}{{ end -}}
+{{- toJson $secrets -}}
+{{- end -}}
+
+{{/* The arguments of `dlog trouble`, one on each line. */}}
+{{- define "distributed-logger.alertsArguments" -}}
+{{- $alerts := .Values.alerts -}}
+--url={{ include "distributed-logger.leaderUrl" . }}
+{{- if .Values.api.tls.secretName }}
+--ca-file=/secrets/api-ca/ca.crt
+{{- end }}
+{{- if $alerts.tokenSecret.name }}
+--token-file=/secrets/token/{{ $alerts.tokenSecret.key }}
+{{- end }}
+{{- /* Prefixes, so that a link also opens for a user who may read only some of these topics. */}}
+{{- range include "distributed-logger.collectorTopics" . | fromJsonArray }}
+--topic={{ . }}*
+{{- end }}
+--topic=remote-pods.*
+{{- range $alerts.namespaces }}
+--namespace={{ . }}
+{{- else }}
+--all-namespaces
+{{- end }}
+{{- range $alerts.kinds }}
+--kind={{ . }}
+{{- end }}
+{{- if $alerts.omitCause }}
+--omit-cause
+{{- end }}
+{{- with include "distributed-logger.externalUrl" . }}
+--external-url={{ . }}
+{{- end }}
+--sender={{ list .Values.collector.clusterName .Release.Namespace (include "distributed-logger.fullname" .) | compact | join "/" }}
+--metrics-address=:8081
+{{- range $alerts.alertmanagers }}
+--alertmanager={{ . }}
+{{- end }}
+{{- if $alerts.caSecret.name }}
+--alertmanager-ca-file=/secrets/alertmanager-ca/{{ $alerts.caSecret.key }}
+{{- end }}
+{{- if $alerts.bearerTokenSecret.name }}
+--alertmanager-token-file=/secrets/alertmanager-token/{{ $alerts.bearerTokenSecret.key }}
+{{- end }}
+{{- if $alerts.basicAuthSecret.name }}
+--alertmanager-username-file=/secrets/alertmanager-login/username
+--alertmanager-password-file=/secrets/alertmanager-login/password
+{{- end }}
+{{- end -}}

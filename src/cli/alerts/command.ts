@@ -1,0 +1,102 @@
+// dlog trouble --alertmanager: assembles the alert sender, and runs its rounds until it is interrupted.
+import { hash } from 'node:crypto';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { LogClient } from '../../client/index.ts';
+import { accessOf, Http } from '../../client/internal.ts';
+import { PODS_TOPIC } from '../../contract/rbac.ts';
+import { TROUBLE_KINDS } from '../../contract/trouble.ts';
+import { messageOf } from '../../errors.ts';
+import type { HostPort } from '../../lib/addresses.ts';
+import { type Probes, startProbes } from '../../lib/probes.ts';
+import { VERSION } from '../../version.ts';
+import type { CommandContext } from '../context.ts';
+import { CliError } from '../failures.ts';
+import { Alertmanager } from './alertmanager.ts';
+import { authoritiesOf, authorizationOf, loggerAccessOf } from './credentials.ts';
+import { Journal } from './journal.ts';
+import type { Policy } from './ledger.ts';
+import { Lists } from './lists.ts';
+import { createSenderMetrics, type SenderMetrics } from './metrics.ts';
+import { ALERTS_PER_SEVERITY, type AlertOptions } from './options.ts';
+import { Sender } from './sender.ts';
+
+const ROUND_MS = 30_000;
+/** The loggers get this rest even after a slow search. */
+const PAUSE_MIN_MS = 10_000;
+const CONNECT_TIMEOUT_MS = 5000;
+/** Unlike other commands, the sender does not ask which topics exist: it must start while the loggers are down, and cover later topics. */
+const DEFAULT_TOPICS = [`${PODS_TOPIC}*`, 'remote-pods.*'];
+
+type Context = CommandContext<AlertOptions>;
+
+function policyOf({ invocation }: Context, query: string): Policy {
+  const { options, client, kube } = invocation;
+  const topics = options.allTopics ? ['*'] : (options.topic ?? DEFAULT_TOPICS);
+  const kinds = options.kind ?? TROUBLE_KINDS;
+  const loggers = [client.target, client.consul?.urls, invocation.cluster, kube?.context, kube?.release];
+  return {
+    sender:
+      options.sender ??
+      `dlog-${hash('sha256', JSON.stringify([loggers, query, topics, kinds])).slice(0, 12)}`,
+    topics,
+    kinds,
+    limit: options.limit ?? ALERTS_PER_SEVERITY,
+    externalUrl: options.externalUrl,
+    omitsCause: options.omitCause === true,
+  };
+}
+
+/** The sender is always ready, so that an Alertmanager that is down does not block `helm upgrade --wait`. */
+async function serveMetrics(
+  place: HostPort | undefined,
+  { registry }: SenderMetrics,
+): Promise<Probes | null> {
+  if (place === undefined) return null;
+  const metrics = async () => ({ contentType: registry.contentType, body: await registry.metrics() });
+  return await startProbes({ ...place, notReady: () => null, metrics }).catch((cause: unknown) => {
+    throw new CliError('failed', messageOf(cause), { cause, hint: 'choose another --metrics-address' });
+  });
+}
+
+/** Closes its connections when `cleanup` ends. */
+export async function senderOf(
+  context: Context,
+  query: string,
+  cleanup: AsyncDisposableStack,
+): Promise<Sender> {
+  const { invocation, terminal } = context;
+  const { options, timeoutMs } = invocation;
+  const { signal } = terminal;
+  const policy = policyOf(context, query);
+  const authorization = authorizationOf(options);
+  // Without dlog's listener for retries, which ends the command at a TLS problem.
+  const client = new LogClient({ ...context.options, ...loggerAccessOf(context), onRetry: () => {} });
+  cleanup.defer(() => client.close());
+  const http = new Http(CONNECT_TIMEOUT_MS, accessOf(authoritiesOf(options)));
+  cleanup.defer(() => http.close());
+  const metrics = createSenderMetrics({ version: VERSION, node: process.version });
+  const probes = await serveMetrics(options.metricsAddress, metrics);
+  cleanup.defer(() => probes?.close());
+  return new Sender({
+    lists: new Lists(client, { query, topics: policy.topics, timeoutMs }, signal),
+    alertmanagers: [...new Set(options.alertmanager)].map(
+      (url) => new Alertmanager(url, http, authorization, signal),
+    ),
+    policy,
+    // An interruption aborts the requests, which is no failure.
+    journal: new Journal((text) => void (signal.aborted || terminal.out(text))),
+    metrics,
+  });
+}
+
+/** Leaves the alerts firing when it ends, because the next sender continues them. */
+export async function sendAlerts(context: Context, query: string): Promise<void> {
+  const { signal } = context.terminal;
+  await using cleanup = new AsyncDisposableStack();
+  const sender = await senderOf(context, query, cleanup);
+  while (!signal.aborted) {
+    const nextMs = performance.now() + ROUND_MS;
+    await sender.round();
+    await sleep(Math.max(PAUSE_MIN_MS, nextMs - performance.now()), undefined, { signal }).catch(() => {});
+  }
+}

@@ -1,0 +1,74 @@
+// Sends the ledger's alerts to one Alertmanager. It has no queue: a round is skipped while the previous one is still being sent, and
+// each round sends the present state.
+import { messageOf } from '../../errors.ts';
+import type { Alert } from './alert.ts';
+import type { Alertmanager } from './alertmanager.ts';
+import type { Journal } from './journal.ts';
+import type { Ledger } from './ledger.ts';
+import type { SenderMetrics } from './metrics.ts';
+
+/** Alerts in one request, as in Prometheus 2. */
+const BATCH = 64;
+
+export class Delivery {
+  readonly #alertmanager: Alertmanager;
+  readonly #ledger: Ledger;
+  readonly #journal: Journal;
+  readonly #metrics: SenderMetrics;
+  readonly #deliveredEnds = new WeakSet<Alert>();
+  #adoption: Promise<void> | null = null;
+  #running: Promise<void> | null = null;
+
+  constructor(alertmanager: Alertmanager, ledger: Ledger, journal: Journal, metrics: SenderMetrics) {
+    this.#alertmanager = alertmanager;
+    this.#ledger = ledger;
+    this.#journal = journal;
+    this.#metrics = metrics;
+    metrics.deliveryFailures.labels(alertmanager.url).inc(0);
+  }
+
+  /** Gives the ledger the alerts of an earlier sender. It reads them once, or again after a failure. */
+  adopt(): Promise<void> {
+    this.#adoption ??= this.#alertmanager.active().then(
+      (alerts) => this.#ledger.adopt(alerts),
+      (error: unknown) => {
+        this.#adoption = null;
+        throw error;
+      },
+    );
+    return this.#adoption;
+  }
+
+  /** Never rejects. */
+  send(): Promise<void> {
+    this.#running ??= this.#send().finally(() => {
+      this.#running = null;
+    });
+    return this.#running;
+  }
+
+  async #send(): Promise<void> {
+    const { url } = this.#alertmanager;
+    // A proxy may allow only posts, so a failed read does not stop the delivery.
+    const unread = await this.adopt().then(() => null, messageOf);
+    try {
+      await this.#post();
+      this.#metrics.delivering.labels(url).set(1);
+      const limitation = unread === null ? '' : `, but cannot read earlier alerts back: ${unread}`;
+      this.#journal.note(url, `Delivering alerts to ${url}${limitation}`);
+    } catch (error) {
+      this.#metrics.delivering.labels(url).set(0);
+      this.#metrics.deliveryFailures.labels(url).inc();
+      this.#journal.note(url, `Cannot deliver alerts to ${url}: ${messageOf(error)}`);
+    }
+  }
+
+  async #post(): Promise<void> {
+    const { firing, resolved } = this.#ledger.outgoing(Date.now());
+    const alerts = [...firing, ...resolved.filter((alert) => !this.#deliveredEnds.has(alert))];
+    // An empty request shows a wrong address or token before the first alert depends on it.
+    for (let at = 0; at === 0 || at < alerts.length; at += BATCH)
+      await this.#alertmanager.post(alerts.slice(at, at + BATCH));
+    for (const alert of resolved) this.#deliveredEnds.add(alert);
+  }
+}

@@ -1,0 +1,296 @@
+// Decides which alerts fire. An alert ends only on evidence that its problem has ended, and keeps its labels until then.
+// Time is counted in rounds, each of which has one trouble list or a failed search.
+import { TROUBLE_KINDS, type TroubleRow } from '../../contract/trouble.ts';
+import { grouped } from '../../lib/text.ts';
+import {
+  type Alert,
+  type Content,
+  CUT_ALERT,
+  cutAlertOf,
+  type Names,
+  namesOf,
+  type Row,
+  severityOf,
+  type Wording,
+  workloadAlertOf,
+} from './alert.ts';
+import type { List } from './lists.ts';
+
+/** Alertmanager resolves an alert by itself if it is not sent again for this long. That is enough to reschedule or repair the sender. */
+const LIFETIME_MS = 3_600_000;
+/** An end lies this far in the past. Otherwise an Alertmanager whose clock is behind would keep the later end that it already has. */
+const SKEW_MS = 30_000;
+
+export const ROUNDS = {
+  /** An alert ends when so many lists in a row lack its problem. */
+  ending: 2,
+  /** After an outage the collectors have a backlog. Up to this many lists then end no alert, and start none for an old problem. */
+  recovery: 4,
+  /** Between two crashes, a workload's row may show a lesser problem. The kubelet restarts a container well within this time. */
+  fading: 30,
+  /** So many incomplete lists in a row count as a cut list. */
+  incomplete: 10,
+} as const;
+
+/** A problem that is older when it is first listed comes from late lines, and the lines that end it may be just behind. */
+const FRESH_MS = 2 * 60_000;
+
+/** Each round begins this many suspects further down the list. */
+const SUSPECTS_STEP = 10;
+
+export interface Policy extends Wording {
+  readonly kinds: readonly TroubleRow['kind'][];
+  /** The maximum number of alerts of each severity. Warnings therefore cannot use up the room for crashes. */
+  readonly limit: number;
+}
+
+interface Firing {
+  content: Content;
+  startsMs: number;
+  /** Its labels are fixed once an Alertmanager may have them. */
+  isSent: boolean;
+  /** False while it may be over. Sending it then could revive it on an Alertmanager where it has ended. */
+  isDue: boolean;
+  /** The lists in a row that lacked its problem. */
+  absences: number;
+  /** The last round that had evidence about it, or that asked for some. */
+  checkedRound: number;
+}
+
+const workloadKeyOf = (names: Names): string => JSON.stringify(namesOf(names));
+const keyOf = (names: Names, severity = ''): string => `${severity} ${workloadKeyOf(names)}`;
+const keyOfAlert = ({ labels }: Content): string =>
+  labels.alertname === CUT_ALERT ? CUT_ALERT : keyOf(labels, labels.severity);
+const rankOf = (kind = ''): number => (TROUBLE_KINDS as readonly string[]).indexOf(kind);
+
+export class Ledger {
+  readonly #policy: Policy;
+  readonly #firing = new Map<string, Firing>();
+  /** For Alertmanagers that have not received the end of an alert yet. The oldest comes first. */
+  readonly #resolved = new Map<string, Alert>();
+  /** The workloads in this round's list, and in the list before it. Null if there was no such round. */
+  #listed: ReadonlySet<string> | null = null;
+  #listedBefore: ReadonlySet<string> | null = null;
+  #suspects: readonly Row[] = [];
+  #round = 0;
+  #failedRounds = 0;
+  #recoveredRound = 0;
+  #incompleteLists = 0;
+
+  constructor(policy: Policy) {
+    this.#policy = policy;
+  }
+
+  /** The number of workload alerts. */
+  get size(): number {
+    return this.#firing.size - Number(this.#firing.has(CUT_ALERT));
+  }
+
+  get #sizeMax(): number {
+    return 2 * this.#policy.limit + 1;
+  }
+
+  /** Takes over the active alerts that this sender posted before it was restarted. */
+  adopt(alerts: readonly Alert[]): void {
+    for (const { startsAt, endsAt: _, ...content } of alerts) {
+      if (content.annotations.sender !== this.#policy.sender) continue;
+      const key = keyOfAlert(content);
+      const known = this.#firing.get(key);
+      if (known?.isSent || this.#resolved.has(labelsKeyOf(content))) continue;
+      const startsMs = Date.parse(startsAt);
+      if (known !== undefined) {
+        known.content = { ...known.content, labels: content.labels };
+        known.startsMs = startsMs;
+        known.isSent = true;
+      } else if (this.#firing.size < this.#sizeMax) {
+        const { cause: __, ...withoutCause } = content.annotations;
+        const annotations = this.#policy.omitsCause ? withoutCause : content.annotations;
+        this.#start(key, { ...content, annotations }, startsMs, { isSent: true, isDue: false });
+      }
+    }
+  }
+
+  /** A round without a list. Every alert goes on. */
+  hold(): void {
+    this.#round += 1;
+    // A single failure is no outage. Otherwise occasional timeouts could keep every alert from ending.
+    this.#recoveredRound = Math.max(
+      this.#recoveredRound,
+      this.#round + 1 + Math.min(this.#failedRounds, ROUNDS.recovery),
+    );
+    this.#failedRounds += 1;
+    this.#listed ??= new Set();
+    for (const alert of this.#firing.values()) alert.isDue = true;
+  }
+
+  /** A round with the list of all workloads. */
+  update(list: List, nowMs: number): void {
+    this.#round += 1;
+    this.#failedRounds = 0;
+    this.#listedBefore = this.#listed;
+    this.#listed = new Set([...list.rows, ...list.suspects].map(workloadKeyOf));
+    this.#suspects = list.suspects;
+    this.#review(list, this.#workloadAlerts(), nowMs);
+    const isFull = this.#startFor(list.rows, nowMs) > 0 || this.#lacksRoomFor(list.suspects);
+    this.#incompleteLists = list.isWhole ? 0 : this.#incompleteLists + 1;
+    const cut = this.#firing.get(CUT_ALERT);
+    if (isFull || list.isCut || this.#incompleteLists >= ROUNDS.incomplete) {
+      const description = `${list.description} The limit is ${grouped(this.#policy.limit)} alerts of each severity.`;
+      const content = cutAlertOf(description, this.#policy);
+      if (cut === undefined) this.#start(CUT_ALERT, content, nowMs);
+      else this.#confirm(cut, content);
+    } else if (cut !== undefined && list.isWhole) this.#miss(cut, ROUNDS.ending, nowMs);
+    else if (cut !== undefined) cut.isDue = true;
+  }
+
+  /**
+   * The workloads about which this round's list had no evidence: in turn, one with an alert and one that may need an alert. Alerts that are
+   * ending come first, then those that were not checked for the longest time.
+   */
+  unchecked(): Names[] {
+    const isEnding = ({ absences }: Firing): number => Number(absences > 0 && absences < ROUNDS.ending);
+    const alerts = this.#workloadAlerts()
+      .filter(({ checkedRound }) => checkedRound < this.#round)
+      .sort((one, other) => isEnding(other) - isEnding(one) || one.checkedRound - other.checkedRound)
+      .map(({ content }) => content.labels);
+    const counts = this.#countsBySeverity();
+    const suspects = this.#suspects.filter(
+      (row) => this.#needsAlert(row) && (counts.get(severityOf(row)) ?? 0) < this.#policy.limit,
+    );
+    // Suspects whose problem is over stay in the list, and must not use up every turn.
+    suspects.push(...suspects.splice(0, ((this.#round - 1) * SUSPECTS_STEP) % (suspects.length || 1)));
+    const turns = Array.from({ length: Math.max(alerts.length, suspects.length) }, (_, at) => [
+      alerts[at],
+      suspects[at],
+    ]);
+    return turns.flat().filter((one) => one !== undefined);
+  }
+
+  /** Applies a list of only these workloads. Without it, their alerts could not start or end while the list of all workloads is cut. */
+  recheck(list: List, asked: readonly Names[], nowMs: number): void {
+    const keys = new Set(asked.map(workloadKeyOf));
+    const alerts = this.#workloadAlerts().filter(({ content }) => keys.has(workloadKeyOf(content.labels)));
+    this.#review(list, alerts, nowMs);
+    for (const alert of alerts) alert.checkedRound = this.#round;
+    // Whether a silence is a problem depends on the other workloads of its namespace.
+    this.#startFor(
+      list.rows.filter(({ kind }) => kind !== 'silence'),
+      nowMs,
+    );
+  }
+
+  /** The alerts to send now. An ended alert is the same object in each call. */
+  outgoing(nowMs: number): { firing: Alert[]; resolved: Alert[] } {
+    for (const [key, { endsAt }] of this.#resolved)
+      if (this.#resolved.size > this.#sizeMax || Date.parse(endsAt) < nowMs - LIFETIME_MS)
+        this.#resolved.delete(key);
+    const due = [...this.#firing.values()].filter(({ isDue }) => isDue);
+    for (const alert of due) alert.isSent = true;
+    return {
+      firing: due.map((alert) => timed(alert, nowMs + LIFETIME_MS)),
+      resolved: [...this.#resolved.values()],
+    };
+  }
+
+  #workloadAlerts(): Firing[] {
+    return [...this.#firing].flatMap(([key, alert]) => (key === CUT_ALERT ? [] : alert));
+  }
+
+  #review({ rows, isWhole }: List, alerts: readonly Firing[], nowMs: number): void {
+    const byWorkload = new Map(rows.map((row) => [workloadKeyOf(row), row]));
+    for (const alert of alerts) {
+      const { labels } = alert.content;
+      const row = byWorkload.get(workloadKeyOf(labels));
+      if (row && severityOf(row) === labels.severity && this.#policy.kinds.includes(row.kind))
+        this.#confirm(alert, workloadAlertOf(row, this.#policy, nowMs));
+      // A workload has one row, so a worse problem hides this one.
+      else if (row && rankOf(row.kind) < rankOf(labels.kind)) this.#confirm(alert, alert.content);
+      else if (isWhole) this.#miss(alert, row ? ROUNDS.fading : ROUNDS.ending, nowMs);
+      else alert.isDue = true;
+    }
+  }
+
+  /** Starts alerts for new rows. Returns the number of rows for which there is no room. Older alerts are never displaced. */
+  #startFor(rows: readonly Row[], nowMs: number): number {
+    const counts = this.#countsBySeverity();
+    let leftOut = 0;
+    for (const row of rows) {
+      if (!this.#needsAlert(row)) continue;
+      const isConfirmed = this.#isRecovered && (this.#listedBefore?.has(workloadKeyOf(row)) ?? true);
+      if (row.since < nowMs - FRESH_MS && !isConfirmed) continue;
+      const severity = severityOf(row);
+      const count = counts.get(severity) ?? 0;
+      counts.set(severity, count + 1);
+      if (count >= this.#policy.limit) leftOut += 1;
+      else
+        this.#start(
+          keyOf(row, severity),
+          workloadAlertOf(row, this.#policy, nowMs),
+          Math.min(row.since, nowMs),
+        );
+    }
+    return leftOut;
+  }
+
+  #lacksRoomFor(rows: readonly Row[]): boolean {
+    const counts = this.#countsBySeverity();
+    const waiting = Map.groupBy(
+      rows.filter((row) => this.#needsAlert(row)),
+      severityOf,
+    );
+    return [...waiting].some(
+      ([severity, { length }]) => (counts.get(severity) ?? 0) + length > this.#policy.limit,
+    );
+  }
+
+  #needsAlert(row: Row): boolean {
+    const hasAlert = [severityOf(row), 'critical'].some((severity) => this.#firing.has(keyOf(row, severity)));
+    return !hasAlert && this.#policy.kinds.includes(row.kind);
+  }
+
+  #countsBySeverity(): Map<string | undefined, number> {
+    const groups = Map.groupBy(this.#workloadAlerts(), ({ content }) => content.labels.severity);
+    return new Map(Array.from(groups, ([severity, { length }]) => [severity, length]));
+  }
+
+  get #isRecovered(): boolean {
+    return this.#round >= this.#recoveredRound;
+  }
+
+  #start(key: string, content: Content, startsMs: number, flags = { isSent: false, isDue: true }): void {
+    this.#firing.set(key, {
+      content,
+      startsMs,
+      ...flags,
+      absences: 0,
+      checkedRound: this.#round,
+    });
+    this.#resolved.delete(labelsKeyOf(content));
+  }
+
+  #confirm(alert: Firing, content: Content): void {
+    alert.content = { ...content, labels: alert.content.labels };
+    alert.isDue = true;
+    alert.absences = 0;
+    alert.checkedRound = this.#round;
+  }
+
+  #miss(alert: Firing, absencesMax: number, nowMs: number): void {
+    alert.absences += 1;
+    alert.isDue = false;
+    alert.checkedRound = this.#round;
+    if (alert.absences < absencesMax || !this.#isRecovered) return;
+    this.#firing.delete(keyOfAlert(alert.content));
+    this.#resolved.set(labelsKeyOf(alert.content), timed(alert, nowMs - SKEW_MS));
+  }
+}
+
+/** The next alert of a workload may have another kind, and then does not replace the end of this one. */
+const labelsKeyOf = (content: Content): string => `${content.labels.kind} ${keyOfAlert(content)}`;
+
+/** Alertmanager rejects an alert that ends before it starts. */
+const timed = ({ content, startsMs }: Firing, endsMs: number): Alert => ({
+  ...content,
+  startsAt: new Date(Math.min(startsMs, endsMs)).toISOString(),
+  endsAt: new Date(endsMs).toISOString(),
+});

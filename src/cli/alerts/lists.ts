@@ -1,0 +1,135 @@
+// Fetches the trouble list for the alert sender.
+import type { LogClient, SearchOptions, SearchTrouble } from '../../client/index.ts';
+import { TROUBLE_PARAMETERS } from '../../contract/trouble.ts';
+import { messageOf } from '../../errors.ts';
+import { deadlineSignal } from '../../lib/deadline.ts';
+import { selects } from '../../security/index.ts';
+import type { Names, Row } from './alert.ts';
+
+export interface List {
+  /** The ongoing problems, the worst first. */
+  readonly rows: readonly Row[];
+  /** Rows that the logger had no time to examine. They lack their cause, and their problem may be over. */
+  readonly suspects: readonly Row[];
+  /** The list has no room for some ongoing problems. */
+  readonly isCut: boolean;
+  /** A workload without a row is known to have no problem. */
+  readonly isWhole: boolean;
+  readonly description: string;
+}
+
+export interface Selection {
+  readonly query: string;
+  readonly topics: readonly string[];
+  readonly timeoutMs: number;
+}
+
+/** The share of the timeout for the search itself. The rest is for finding the leader. */
+const SEARCH_SHARE = 0.8;
+/** A query has up to 4,096 characters and 128 terms. Each workload takes four terms, and the selection gets the rest. */
+const RECHECK_MAX = { workloads: 20, characters: 4000 } as const;
+/** The trouble list names lines by the first of these fields that they have. */
+const NAME_FIELDS = ['workload', 'pod', 'service'];
+
+const termOf = (field: string, value: string): string => `${field}:="${value.replace(/["\\]/g, '\\$&')}"`;
+
+function selectorOf({ namespace, workload }: Names): string {
+  const place = namespace === undefined ? 'NOT namespace:*' : termOf('namespace', namespace);
+  if (workload === undefined) return `(${place})`;
+  return `(${place} AND (${NAME_FIELDS.map((field) => termOf(field, workload)).join(' OR ')}))`;
+}
+
+export class Lists {
+  readonly #client: LogClient;
+  readonly #selection: Selection;
+  readonly #stop: AbortSignal;
+
+  constructor(client: LogClient, selection: Selection, stop: AbortSignal) {
+    this.#client = client;
+    this.#selection = selection;
+    this.#stop = stop;
+  }
+
+  #deadline(): AbortSignal {
+    return AbortSignal.any([this.#stop, deadlineSignal(this.#selection.timeoutMs)]);
+  }
+
+  /** The list of all selected workloads. */
+  async all(): Promise<List> {
+    const { query, topics } = this.#selection;
+    const found = await this.#search(query);
+    // A prefix leaves out the topics that the token cannot read, so a lost permission would look like the end of every problem.
+    if (found.matches === 0) {
+      const readable = await this.#client.topics({ signal: this.#deadline() });
+      if (!readable.some(({ name }) => selects(topics, name)))
+        throw new Error(`no topic that the token can read matches ${topics.join(', ')}`);
+    }
+    return await this.#listOf(found, query);
+  }
+
+  /** The list of as many of these workloads as fit into a query, beginning with the first. */
+  async only<Workload extends Names>(wanted: readonly Workload[]): Promise<[List, Workload[]]> {
+    let characters = this.#selection.query.length;
+    const asked = wanted.slice(0, RECHECK_MAX.workloads).filter((one) => {
+      characters += selectorOf(one).length;
+      return characters <= RECHECK_MAX.characters;
+    });
+    const parts = [this.#selection.query, asked.map(selectorOf).join(' OR ')];
+    const query = parts.flatMap((part) => (part.trim() === '' ? [] : `(${part})`)).join(' AND ');
+    return [await this.#listOf(await this.#search(query), query), asked];
+  }
+
+  #search(query: string): Promise<SearchTrouble> {
+    return this.#client.searchTrouble({
+      query,
+      topics: this.#selection.topics,
+      limit: TROUBLE_PARAMETERS.limit.max,
+      // On a logger that is cut off from the others, all problems would seem to end.
+      linearizable: true,
+      timeoutMs: SEARCH_SHARE * this.#selection.timeoutMs,
+      signal: this.#deadline(),
+    });
+  }
+
+  async #listOf(found: SearchTrouble, query: string): Promise<List> {
+    const { trouble, troubleCount, complete, title, checked } = found;
+    const ongoing = trouble.filter(({ ended }) => ended === undefined);
+    // Problems that have ended come last.
+    const isCut = troubleCount > trouble.length && trouble.at(-1)?.ended === undefined;
+    const namesClusters = [...trouble, ...found.events].some(({ cluster }) => cluster !== undefined);
+    const rows = namesClusters ? ongoing : await this.#withCluster(ongoing, query);
+    const isExamined = ({ cause }: Row): boolean => complete || cause !== undefined;
+    return {
+      rows: rows.filter(isExamined),
+      suspects: rows.filter((row) => !isExamined(row)),
+      isCut,
+      isWhole: complete && !isCut,
+      description: `${title}. ${checked}`,
+    };
+  }
+
+  /** Rows name their cluster only if the list covers several. A label must not change when a second cluster begins to send lines. */
+  async #withCluster(rows: readonly Row[], query: string): Promise<readonly Row[]> {
+    const sample = rows.find(({ example }) => example !== undefined) ?? rows[0];
+    if (sample === undefined) return rows;
+    const cluster = await this.#clusterOf(sample, query).catch((cause: unknown) => {
+      throw new Error(`the cluster of the rows is unknown: ${messageOf(cause)}`, { cause });
+    });
+    if (!cluster) return rows;
+    const term = termOf('cluster', cluster);
+    return rows.map((row) => ({ ...row, cluster, isOnlyCluster: true, query: `${term} AND ${row.query}` }));
+  }
+
+  /** Reads one line of the row. Searches leave out pod states, so a row may have none, and then any line of the list has to do. */
+  async #clusterOf({ example, query }: Row, ofList: string): Promise<string | undefined> {
+    const common = { topics: this.#selection.topics, since: '24h', limit: 1, linearizable: true };
+    const searches: SearchOptions[] = [{ query: `${query} AND NOT cluster:*` }, { query }, { query: ofList }];
+    if (example?.topic)
+      searches.unshift({ query, topics: [example.topic], since: example.time, until: example.time + 1 });
+    const signal = this.#deadline();
+    for (const search of searches)
+      for await (const { records } of this.#client.search({ ...common, ...search, signal }))
+        if (records[0] !== undefined) return records[0].source?.cluster;
+    return undefined;
+  }
+}

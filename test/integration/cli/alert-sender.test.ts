@@ -1,0 +1,213 @@
+// The alert sender against a logger's API, and against servers that behave as a proxy in front of Alertmanager may.
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { createServer } from 'node:http';
+import { createServer as createTlsServer } from 'node:https';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { json } from 'node:stream/consumers';
+import { test } from 'node:test';
+import { Journal } from '../../../src/cli/alerts/journal.ts';
+import { ROUNDS } from '../../../src/cli/alerts/ledger.ts';
+import { parseArguments } from '../../../src/cli/arguments.ts';
+import { readTokens } from '../../../src/security/index.ts';
+import { startSender, startStore } from '../../support/alert-sender.ts';
+import { Authority } from '../../support/authority.ts';
+import { PodStory } from '../../support/pod-story.ts';
+import { app, END_MS, HOUR, rowsOf } from '../../support/trouble.ts';
+
+const crashed = (name: string, options = {}) =>
+  new PodStory(name, Date.now(), options).writes(31, 'panic: no rates').exits(30, 1);
+
+/** Records the posts. `answer` gives the status, or null to leave the request open. */
+async function startReceiver(t, answer = (_request) => 200, tls = null) {
+  const posts = [];
+  const listener = async (request, response) => {
+    if (request.method === 'POST') posts.push({ headers: request.headers, alerts: await json(request) });
+    const status = answer(request);
+    if (status !== null) response.writeHead(status).end('[]');
+  };
+  const server = tls ? createTlsServer(tls, listener) : createServer(listener);
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  t.after(() => server.close().closeAllConnections());
+  return { posts, flag: `--alertmanager=${tls ? 'https' : 'http'}://127.0.0.1:${server.address().port}` };
+}
+
+async function filesOf(t) {
+  const directory = await mkdtemp(join(tmpdir(), 'distributed-logger-sender-'));
+  t.after(() => rm(directory, { recursive: true }));
+  const put = async (name: string, content: string): Promise<string> => {
+    await writeFile(join(directory, name), content);
+    return join(directory, name);
+  };
+  return { directory, put };
+}
+
+const isFiring = ({ endsAt }) => Date.parse(endsAt) > Date.now();
+
+test('an Alertmanager that hangs delays no other, and gets no second request', async (t) => {
+  const { url, store } = await startStore(t);
+  await store(crashed('cart'));
+  let requests = 0;
+  const hanging = await startReceiver(t, () => {
+    requests += 1;
+    return null;
+  });
+  const { flag, posts } = await startReceiver(t);
+  const { sender } = await startSender(t, ['--url', url, hanging.flag, flag]);
+  const startMs = performance.now();
+  for (let round = 0; round < 5; round += 1) await (await sender.round())[1];
+  assert.equal(posts.length, 5);
+  // A request is repeated only after its timeout.
+  assert.ok(requests <= 1 + (performance.now() - startMs) / 10_000, `${requests} requests`);
+});
+
+test('the end of an alert is repeated until it is accepted, also where only posts are allowed', async (t) => {
+  const { url, store } = await startStore(t);
+  const cart = crashed('cart');
+  await store(cart);
+  let status = 200;
+  const { flag, posts } = await startReceiver(t, ({ method }) => (method === 'GET' ? 403 : status));
+  const { rounds, printed } = await startSender(t, ['--url', url, flag]);
+  await rounds();
+  assert.match(printed.at(-1), /^Delivering .* cannot read earlier alerts back: HTTP 403/);
+  await store(cart.stops(5));
+  status = 503;
+  await rounds(ROUNDS.ending + 1);
+  assert.match(printed.at(-1), /^Cannot deliver .*: HTTP 503/);
+  status = 200;
+  await rounds(2);
+  assert.deepEqual(
+    posts.map(({ alerts }) => alerts.map(isFiring)),
+    [[true], [], [false], [false], [false], []],
+  );
+});
+
+test('many alerts are sent in small requests, and only for the selected namespace', async (t) => {
+  const { url, store } = await startStore(t);
+  await store([
+    ...Array.from({ length: 70 }, (_, at) => crashed(`app-${at}`)),
+    crashed('vault', { namespace: 'bank' }),
+  ]);
+  const { flag, posts } = await startReceiver(t);
+  await (await startSender(t, ['--url', url, flag, '-n', 'shop', '--timeout', '2m'])).rounds();
+  assert.deepEqual(
+    posts.map(({ alerts }) => alerts.length),
+    [64, 6],
+  );
+});
+
+test('a row of only pod states has the label of its cluster', async (t) => {
+  const { url, store } = await startStore(t);
+  const story = (name: string) => new PodStory(name, Date.now());
+  await store([story('cart').is(5, 'unscheduled'), story('web').writes(9, 'hello')]);
+  const { flag, posts } = await startReceiver(t);
+  await (await startSender(t, ['--url', url, flag])).rounds();
+  assert.deepEqual(
+    posts[0].alerts.map(({ labels }) => `${labels.cluster} ${labels.workload}`),
+    ['east cart'],
+  );
+});
+
+test('TLS and credentials come from files, which may be replaced', async (t) => {
+  const { url } = await startStore(t);
+  const { put } = await filesOf(t);
+  const authority = await Authority.make('alerts');
+  const { flag, posts } = await startReceiver(t, undefined, await authority.certificate('alertmanager'));
+  const untrusting = await startSender(t, ['--url', url, flag]);
+  await untrusting.rounds();
+  assert.match(untrusting.printed.at(-1), /^Cannot deliver .*certificate/);
+
+  const args = ['--url', url, flag, '--alertmanager-ca-file', await put('ca', authority.ca)];
+  const bearer = await startSender(t, [...args, '--alertmanager-token-file', await put('token', 'first\n')]);
+  for (const next of ['second', '', 'third']) {
+    await bearer.rounds();
+    await put('token', next);
+  }
+  args.push('--alertmanager-username-file', await put('user', 'ada'));
+  await (
+    await startSender(t, [...args, '--alertmanager-password-file', await put('password', 'a b:ü')])
+  ).rounds();
+  assert.deepEqual(
+    posts.map(({ headers }) => headers.authorization),
+    [
+      'Bearer first',
+      'Bearer second',
+      'Bearer second',
+      `Basic ${Buffer.from('ada:a b:ü').toString('base64')}`,
+    ],
+  );
+  await assert.rejects(startSender(t, [...args, '--alertmanager-password-file', await put('password', '')]), {
+    code: 'file-error',
+  });
+});
+
+test('a token that may read no pod logs ends no alert, and a replaced token is used', async (t) => {
+  const [writer, reader, blind] = ['w', 'r', 'b'].map((letter) => letter.repeat(24));
+  const directory = await filesOf(t);
+  await directory.put('produce', writer);
+  await directory.put('read', `${reader} topics=pods,pods.* groups=chart-alerts\n${blind} topics=orders`);
+  const tokens = await readTokens(directory.directory);
+  const { url, store } = await startStore(t, { access: { tokens: () => tokens, metricsNeedToken: false } });
+  await store(crashed('cart'), { headers: { authorization: `Bearer ${writer}` } });
+  const { put } = await filesOf(t);
+  const { flag, posts } = await startReceiver(t);
+  const { rounds, printed } = await startSender(t, [
+    '--url',
+    url,
+    flag,
+    '--token-file',
+    await put('token', reader),
+  ]);
+  await rounds();
+  await put('token', blind);
+  await rounds(ROUNDS.ending + 1);
+  assert.match(printed.at(-1), /^Cannot search.*no topic that the token can read/);
+  assert.deepEqual(
+    posts.flatMap(({ alerts }) => alerts.map(isFiring)),
+    [true, true, true, true],
+  );
+});
+
+test('a logger that was cut off from the others ends no alert', async (t) => {
+  const { url, store, logger } = await startStore(t);
+  await store(crashed('cart'));
+  logger.isReplaced = true;
+  const { flag, posts } = await startReceiver(t);
+  const { rounds, printed } = await startSender(t, ['--url', url, flag, '--timeout', '300ms']);
+  await rounds();
+  assert.match(printed[0], /^Cannot search/);
+  assert.deepEqual(posts[0].alerts, []);
+});
+
+test('the output of a sender whose failures come and go is no trouble, not even when it stops', async () => {
+  for (const quietSeconds of [0, 900]) {
+    const story = app('alerts');
+    for (let ago = 3 * HOUR, journal = null; ago > quietSeconds; ago -= 30) {
+      journal ??= new Journal((text) =>
+        story.writes((END_MS - Date.parse(JSON.parse(text).time)) / 1000, text.trim()),
+      );
+      for (const subject of ['search', 'a', 'b'])
+        journal.note(subject, `Cannot deliver: HTTP 503, connection refused at ${ago}`, END_MS - 1000 * ago);
+    }
+    assert.ok(story.lines.length > 100);
+    assert.deepEqual(await rowsOf([story, app('web').every(20, 3 * HOUR, 0, 'hello')]), []);
+  }
+});
+
+test('wrong options are usage errors', () => {
+  const to = '--alertmanager=http://127.0.0.1:9093';
+  for (const [args, message] of [
+    [['--omit-cause'], /^--omit-cause needs --alertmanager$/],
+    [['--alertmanager=127.0.0.1:9093'], /Expected an http/],
+    [['--alertmanager=http://ada:secret@127.0.0.1'], /^(?!.*secret).*without a user name or password/],
+    [[to, '--kind=crashes'], /Expected one of crash, /],
+    [[to, '--until=1h'], /cannot be used with/],
+    [[to, '--metrics-address=8081'], /Expected host:port/],
+    [[to, '--alertmanager-username-file=a'], /needs both/],
+    [[to, '--alertmanager-token-file=a', '--alertmanager-password-file=b'], /cannot be used with/],
+    [Array(17).fill(to), /up to 16/],
+  ])
+    assert.throws(() => parseArguments(['trouble', ...args], {}), { code: 'usage', message });
+});

@@ -1,0 +1,58 @@
+// A logger's API with stories of pods, and the sender of `dlog trouble --alertmanager`, whose rounds the test starts.
+import assert from 'node:assert/strict';
+import { senderOf } from '../../src/cli/alerts/command.ts';
+import { parseArguments } from '../../src/cli/arguments.ts';
+import { workloadsQueryOf } from '../../src/cli/commands/trouble.ts';
+import { send, startApi } from './api.ts';
+import { linesOf, type PodStory, storyRequestOf } from './pod-story.ts';
+import { TestLogger } from './test-logger.ts';
+
+const LINES_PER_REQUEST = 1000;
+
+export async function startStore(t, options = {}) {
+  const api = await startApi(t, {
+    logger: Object.assign(await TestLogger.open(), { nowMs: Date.now() }),
+    limits: { bodyBytes: 2 ** 22, recordBytes: 2 ** 16 },
+    ...options,
+  });
+  await api.service.topics.create('pods', { settings: { 'otlp.format': 'line' } });
+  /** Stores the lines that were added to the stories since the last call. */
+  async function store(
+    stories: PodStory | PodStory[],
+    { cluster = 'east', headers = {}, edit = (body) => body } = {},
+  ) {
+    const lines = linesOf([stories].flat()).map((line) => ({
+      ...line,
+      resource: { ...line.resource, ...(cluster && { 'k8s.cluster.name': cluster }) },
+    }));
+    for (const story of [stories].flat()) story.lines.length = 0;
+    api.logger.nowMs = Date.now();
+    for (let at = 0; at < lines.length; at += LINES_PER_REQUEST) {
+      const { status, text } = await send(`${api.url}/v1/logs`, {
+        headers: { 'content-type': 'application/json', 'dlog-topic': 'pods', ...headers },
+        body: edit(storyRequestOf(lines.slice(at, at + LINES_PER_REQUEST))),
+      });
+      assert.equal(status, 200, text);
+    }
+  }
+  return { ...api, store };
+}
+
+export async function startSender(t, args: string[]) {
+  const invocation = parseArguments(['trouble', ...args], {});
+  const ending = new AbortController();
+  const printed = [];
+  const terminal = { signal: ending.signal, out: (text) => printed.push(JSON.parse(text).msg) };
+  const cleanup = new AsyncDisposableStack();
+  const stop = async () => {
+    ending.abort();
+    await cleanup.disposeAsync();
+  };
+  t.after(stop);
+  const context = { invocation, terminal, options: { ...invocation.client, maxTimeoutMs: 60_000 } };
+  const sender = await senderOf(context, workloadsQueryOf(invocation).query, cleanup);
+  async function rounds(count = 1): Promise<void> {
+    for (let done = 0; done < count; done += 1) await Promise.all(await sender.round());
+  }
+  return { sender, rounds, printed, stop };
+}

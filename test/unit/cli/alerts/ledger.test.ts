@@ -1,0 +1,199 @@
+// When alerts start and end. test/monitoring/trouble-alerts.test.ts sends them to a real Alertmanager.
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { workloadAlertOf } from '../../../../src/cli/alerts/alert.ts';
+import { Ledger, ROUNDS } from '../../../../src/cli/alerts/ledger.ts';
+import { TROUBLE_KINDS } from '../../../../src/contract/trouble.ts';
+
+const NOW_MS = Date.parse('2027-01-03T12:50:00Z');
+const POLICY = { sender: 'me', topics: ['pods*'], omitsCause: false, kinds: TROUBLE_KINDS, limit: 10 };
+const OLD = { since: NOW_MS - 600_000 };
+
+const row = (workload: string, kind = 'crash', more = {}) => ({
+  ...{ namespace: 'shop', workload, kind, problem: '4× exited with code 1', count: 4 },
+  ...{ since: NOW_MS - 30_000, cause: 'no rates', query: `workload:=${workload}`, ...more },
+});
+const listOf = (rows, more = {}) => ({
+  rows,
+  suspects: [],
+  isCut: false,
+  isWhole: true,
+  description: '',
+  ...more,
+});
+const nameOf = ({ labels }) =>
+  [labels.cluster, labels.workload ?? labels.alertname, labels.kind].filter(Boolean).join(' ');
+
+/** `changes` has what an Alertmanager would notify: + for an alert that starts, and - for one that ends. */
+function setUp(policy = {}) {
+  const ledger = new Ledger({ ...POLICY, ...policy });
+  const active = new Set();
+  function changes(): string[] {
+    const { firing, resolved } = ledger.outgoing(NOW_MS);
+    const started = firing.map(nameOf).filter((name) => !active.has(name) && active.add(name));
+    const ended = resolved.map(nameOf).filter((name) => active.delete(name));
+    return [...started.map((name) => `+${name}`), ...ended.map((name) => `-${name}`)];
+  }
+  /** Null is a failed search. */
+  const rounds = (count: number, rows, more = {}): string[] =>
+    Array.from({ length: count }, () => {
+      if (rows === null) ledger.hold();
+      else ledger.update(listOf(rows, more), NOW_MS);
+      return changes();
+    }).flat();
+  return { ledger, rounds, changes };
+}
+
+test('an alert ends after two complete lists without its row, and can start again', () => {
+  const { rounds } = setUp();
+  assert.deepEqual(rounds(3, [row('cart')]), ['+cart crash']);
+  assert.deepEqual([...rounds(1, []), ...rounds(1, [row('cart')]), ...rounds(1, [])], []);
+  assert.deepEqual(rounds(1, []), ['-cart crash']);
+  assert.deepEqual(rounds(3, [row('cart')]), ['+cart crash']);
+});
+
+test('failed searches and incomplete lists keep an alert alive', () => {
+  const { ledger, rounds } = setUp();
+  rounds(1, [row('cart')]);
+  for (const rows of [[], null]) {
+    rounds(1, [row('cart')]);
+    rounds(1, []);
+    assert.deepEqual(rounds(rows ? ROUNDS.incomplete - 1 : 1000, rows, { isWhole: false }), []);
+    assert.deepEqual(ledger.outgoing(NOW_MS).firing.map(nameOf), ['cart crash']);
+  }
+});
+
+test('after an outage, the backlog of the collectors ends no alert and starts none for an old problem', () => {
+  const { rounds } = setUp();
+  rounds(1, [row('cart')]);
+  rounds(20, null);
+  const rows = [row('quiet', 'silence', OLD), row('new')];
+  assert.deepEqual(rounds(ROUNDS.recovery, rows), ['+new crash']);
+  assert.deepEqual(rounds(1, rows), ['+quiet silence', '-cart crash']);
+});
+
+test('alerts start and end although every other search fails', () => {
+  const { rounds } = setUp();
+  rounds(1, [row('cart')]);
+  const changes = [1, 2].flatMap(() => [...rounds(1, null), ...rounds(1, [row('old', 'crash', OLD)])]);
+  assert.deepEqual(changes, ['+old crash', '-cart crash']);
+});
+
+test('an old problem needs two lists, since the lines that end it may be late too', () => {
+  const { rounds } = setUp();
+  assert.deepEqual(rounds(1, [row('first', 'crash', OLD)]), ['+first crash']);
+  assert.deepEqual(rounds(1, [row('first'), row('over', 'crash', OLD), row('real', 'crash', OLD)]), []);
+  assert.deepEqual(rounds(1, [row('first'), row('real', 'crash', OLD)]), ['+real crash']);
+});
+
+test('another kind of the same severity changes only the annotations', () => {
+  const { ledger, rounds } = setUp();
+  rounds(1, [row('cart'), row('web', 'requests')]);
+  const later = [row('cart', 'kubernetes', { cause: 'no image' }), row('web', 'errors')];
+  assert.deepEqual(rounds(100, later), []);
+  assert.equal(ledger.outgoing(NOW_MS).firing[0].annotations.cause, 'no image');
+});
+
+test('a crash of a workload with a warning gets its own alert, and the warning goes on', () => {
+  const { rounds } = setUp();
+  assert.deepEqual(rounds(1, [row('cart', 'errors')]), ['+cart errors']);
+  assert.deepEqual(rounds(100, [row('cart')]), ['+cart crash']);
+  assert.deepEqual(rounds(ROUNDS.fading, [row('cart', 'errors')]), ['-cart crash']);
+  assert.deepEqual(rounds(ROUNDS.ending, []), ['-cart errors']);
+});
+
+test('a lesser problem between two crashes changes nothing, and replaces the crash if it lasts', () => {
+  const { rounds } = setUp();
+  rounds(1, [row('cart')]);
+  assert.deepEqual([...rounds(ROUNDS.fading - 1, [row('cart', 'errors')]), ...rounds(1, [row('cart')])], []);
+  assert.deepEqual(rounds(ROUNDS.fading, [row('cart', 'errors')]), ['+cart errors', '-cart crash']);
+});
+
+test('other kinds start no alert, and keep none alive for good', () => {
+  const { rounds } = setUp({ kinds: ['crash'] });
+  assert.deepEqual(rounds(1, [row('cart'), row('web', 'errors')]), ['+cart crash']);
+  assert.deepEqual(rounds(ROUNDS.fading, [row('cart', 'kubernetes')]), ['-cart crash']);
+});
+
+test('workloads that differ in only one name have separate alerts', () => {
+  const { ledger } = setUp();
+  const rows = [{}, { cluster: 'west' }, { namespace: 'bank' }, { workload: 'web' }].map((more) =>
+    row('cart', 'crash', more),
+  );
+  ledger.update(listOf(rows), NOW_MS);
+  assert.equal(ledger.outgoing(NOW_MS).firing.length, 4);
+});
+
+test('at the limit, alerts keep their places, one alert says so, and warnings leave room for crashes', () => {
+  const { rounds } = setUp({ limit: 2 });
+  const [a, b, c] = ['a', 'b', 'c'].map((name) => row(name, 'errors'));
+  assert.deepEqual(rounds(1, [a, b, c]), ['+a errors', '+b errors', '+TroubleListCut']);
+  assert.deepEqual(rounds(5, [row('d'), c, b, a]), ['+d crash']);
+  assert.deepEqual(rounds(5, [row('d'), c, b]), ['+c errors', '-a errors', '-TroubleListCut']);
+});
+
+test('lists that stay incomplete count as cut', () => {
+  const { rounds } = setUp();
+  assert.deepEqual(rounds(ROUNDS.incomplete - 1, [], { isWhole: false }), []);
+  assert.deepEqual(rounds(1, [], { isWhole: false }), ['+TroubleListCut']);
+});
+
+test('alerts that a cut list leaves out are checked in turn, and only that ends them', () => {
+  const { ledger, rounds, changes } = setUp();
+  rounds(1, [row('a'), row('b'), row('c')]);
+  const checked = [1, 2, 3, 4].flatMap(() => {
+    rounds(1, [], { isWhole: false, isCut: true });
+    const [first] = ledger.unchecked();
+    ledger.recheck(listOf(first.workload === 'b' ? [] : [row(first.workload)]), [first], NOW_MS);
+    return [first.workload, ...changes()];
+  });
+  assert.deepEqual(checked, ['a', 'b', 'b', '-b crash', 'c']);
+});
+
+test('a row that was not examined gets an alert only after a search of its own, and each has its turn', () => {
+  const { ledger, rounds, changes } = setUp();
+  const suspects = Array.from({ length: 30 }, (_, at) => row(`app-${at}`, 'crash', OLD));
+  const started = [1, 2, 3].flatMap(() => {
+    const early = rounds(1, [], { isWhole: false, suspects });
+    const asked = ledger.unchecked().slice(0, 10);
+    ledger.recheck(listOf(asked.filter(({ workload }) => workload === 'app-25')), asked, NOW_MS);
+    return [early, changes()];
+  });
+  assert.deepEqual(started, [['+TroubleListCut'], [], [], [], [], ['+app-25 crash']]);
+});
+
+test('a replica that responds late gives its labels to an unsent alert, and revives no ended one', () => {
+  const earlier = setUp();
+  earlier.ledger.update(listOf([row('cart'), row('over')]), NOW_MS);
+  const { firing } = earlier.ledger.outgoing(NOW_MS);
+  const { ledger, rounds, changes } = setUp();
+  ledger.update(listOf([row('cart', 'kubernetes')]), NOW_MS);
+  ledger.adopt(firing);
+  assert.deepEqual([...changes(), ...rounds(ROUNDS.ending, [row('cart', 'kubernetes')])], ['+cart crash']);
+  ledger.adopt(firing);
+  assert.deepEqual([ledger.size, ledger.outgoing(NOW_MS).resolved.map(nameOf)], [1, ['over crash']]);
+});
+
+test('ended alerts are kept within a bound', () => {
+  const { ledger, rounds } = setUp({ limit: 2 });
+  for (let at = 0; at < 50; at += 1) rounds(ROUNDS.ending, [row(`app-${at}`)]);
+  assert.equal(ledger.outgoing(NOW_MS).resolved.length, 5);
+  assert.equal(ledger.outgoing(NOW_MS + 2 * 3_600_000).resolved.length, 0);
+});
+
+test('the summary is one sentence', () => {
+  const summaryOf = (kind: string, more) =>
+    workloadAlertOf(row('cart', kind, more), POLICY, NOW_MS).annotations.summary;
+  assert.equal(
+    summaryOf('crash', { rollout: NOW_MS - 300_000 }),
+    'shop/cart exited 4 times with code 1 since the rollout at 12:45 UTC',
+  );
+  assert.equal(
+    summaryOf('crash', { problem: '1× ran out of memory', cluster: 'west' }),
+    'west/shop/cart ran out of memory once since 12:49 UTC',
+  );
+  assert.equal(
+    summaryOf('kubernetes', { problem: 'cannot start', since: NOW_MS - 86_400_000, orEarlier: true }),
+    'shop/cart: cannot start, since 2027-01-02 12:50 UTC or earlier',
+  );
+});
