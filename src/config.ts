@@ -78,6 +78,20 @@ export const loggerSettings = {
     /^[\s\S]*$/,
     'a directory or nothing',
   ),
+  remoteTokensDir: text(
+    'DLOG_REMOTE_TOKENS_DIR',
+    '',
+    'Directory of the tokens of remote Kubernetes clusters. It has a file for each cluster, which is named after the cluster, with one token per line. Requires DLOG_API_TOKENS_DIR',
+    /^[\s\S]*$/,
+    'a directory or nothing',
+  ),
+  sameNamespaces: text(
+    'DLOG_SAME_NAMESPACES',
+    '',
+    'Remote clusters, separated by commas, in which the permission to read the pod logs of a local namespace also applies to the namespace with the same name',
+    /^([a-z\d-]{1,63}(,[a-z\d-]{1,63})*)?$/,
+    'names of clusters separated by commas, or nothing',
+  ),
   kubernetesAccess: flag(
     'DLOG_KUBERNETES_ACCESS',
     false,

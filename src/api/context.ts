@@ -86,6 +86,8 @@ export interface Sample {
   bytes: number;
   /** The node whose collector has sent the request. */
   node?: string;
+  /** The remote cluster that has sent the request. */
+  cluster?: string;
 }
 
 declare module 'fastify' {

@@ -10,6 +10,33 @@ export const REQUESTER = 'distributed-logger/user:';
 export const PODS_TOPIC = 'pods';
 export const isPodTopic = (name: string): boolean => name === PODS_TOPIC || name.startsWith(`${PODS_TOPIC}.`);
 
+/**
+ * `remote-pods.CLUSTER` and `remote-pods.CLUSTER.NAMESPACE` are the same for a remote Kubernetes cluster. The names do not begin with
+ * `pods`, so no grant or query for the local pods includes them.
+ */
+const REMOTE_PREFIX = 'remote-pods.';
+export const REMOTE_TOPICS = `${REMOTE_PREFIX}*`;
+export const CLUSTER_NAME = /^[a-z\d]([a-z\d-]{0,61}[a-z\d])?$/;
+export const remoteTopicOf = (cluster: string): string => REMOTE_PREFIX + cluster;
+export const isRemoteTopic = (name: string): boolean => name.startsWith(REMOTE_PREFIX);
+
+/** Where a topic of pod logs belongs. */
+export interface PodPlace {
+  /** The topic that all namespaces of its cluster share. */
+  readonly shared: string;
+  /** Empty for the shared topic itself. */
+  readonly namespace: string;
+}
+
+/** Null for a topic that does not hold pod logs. */
+export function podPlaceOf(topic: string): PodPlace | null {
+  if (isPodTopic(topic)) return { shared: PODS_TOPIC, namespace: topic.slice(PODS_TOPIC.length + 1) };
+  if (!isRemoteTopic(topic)) return null;
+  const dot = topic.indexOf('.', REMOTE_PREFIX.length);
+  const shared = dot < 0 ? topic : topic.slice(0, dot);
+  return { shared, namespace: topic.slice(shared.length + 1) };
+}
+
 /** Loggers store the audit here, if it is declared with `managed.by=logger`. Otherwise it is an ordinary name. */
 export const AUDIT_TOPIC = '__audit';
 /** Each has the topic's `retention.bytes`, so the entries of one cannot push out those of another. */

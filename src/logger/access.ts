@@ -1,8 +1,8 @@
 // Builds what decides about access, for both protocols, and finds the ways to pods' lines that the configuration leaves open.
 import type { Access } from '../api/index.ts';
-import type { LoggerConfig } from '../config.ts';
+import { ConfigError, type LoggerConfig } from '../config.ts';
 import type { Opening } from '../contract/index.ts';
-import { isPodTopic } from '../contract/rbac.ts';
+import { podPlaceOf } from '../contract/rbac.ts';
 import { connectReviewer } from '../kubernetes/index.ts';
 import { isLoopback } from '../lib/addresses.ts';
 import { realClock } from '../lib/clock.ts';
@@ -18,7 +18,9 @@ export async function accessOf(
   service: Service,
   stack: AsyncDisposableStack,
 ): Promise<Access | null> {
-  const { apiTokensDir, kubernetesAccess, metricsNeedToken } = context.config;
+  const { apiTokensDir, remoteTokensDir, kubernetesAccess, metricsNeedToken } = context.config;
+  if (remoteTokensDir !== '' && apiTokensDir === '')
+    throw new ConfigError(['DLOG_REMOTE_TOKENS_DIR needs DLOG_API_TOKENS_DIR']);
   if (apiTokensDir === '' && !kubernetesAccess) return null;
   return {
     tokens: await tokensOf(context, stack),
@@ -30,8 +32,9 @@ export async function accessOf(
 async function tokensOf({ config, out }: LoggerContext, stack: AsyncDisposableStack): Promise<() => Tokens> {
   const none = new Tokens([]);
   if (config.apiTokensDir === '') return () => none;
-  const tokens = await followSetting((last: Tokens | null) => readTokens(config.apiTokensDir, last), {
-    variable: 'DLOG_API_TOKENS_DIR',
+  const read = (last: Tokens | null) => readTokens(config.apiTokensDir, last, config.remoteTokensDir);
+  const tokens = await followSetting(read, {
+    variable: `DLOG_API_TOKENS_DIR${config.remoteTokensDir && ' or DLOG_REMOTE_TOKENS_DIR'}`,
     what: 'API tokens',
     log: out,
   });
@@ -52,6 +55,7 @@ async function reviewsOf(
   return new Reviews({
     reviewer,
     namespace: reviewer.namespace,
+    sameNamespaces: config.sameNamespaces.split(',').filter(Boolean),
     now: realClock.now,
     onFailure: (reason) =>
       warnings.warn('', { event: 'review-failed', reason }, 'Kubernetes cannot be asked about access'),
@@ -68,7 +72,7 @@ async function reviewsOf(
 
 /** Empty unless the log has pods' lines and other machines can connect. A logger cannot know what a NetworkPolicy prevents. */
 export function openingsOf(config: LoggerConfig, topics: readonly string[]): Opening[] {
-  if (isLoopback(config.apiHost) || !topics.some(isPodTopic)) return [];
+  if (isLoopback(config.apiHost) || !topics.some(podPlaceOf)) return [];
   const needsTokens = config.apiTokensDir !== '' || config.kubernetesAccess;
   const anyone = (port: number): string => `anyone who reaches port ${port}`;
   const all: readonly (readonly [isOpen: boolean, what: string, to: string, allows: string])[] = [

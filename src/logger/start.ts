@@ -6,7 +6,7 @@ import { type Access, type ApiMetrics, createApi, knownHosts } from '../api/inde
 import { type KeepSettings, mayMerge } from '../cleaner/index.ts';
 import { ConfigError, loggerSettings, readConfig, unknownVariables } from '../config.ts';
 import type { BucketStatus } from '../contract/index.ts';
-import { isPodTopic } from '../contract/rbac.ts';
+import { podPlaceOf } from '../contract/rbac.ts';
 import { limitGarbage } from '../engine.ts';
 import { createKubernetes, type Kubernetes } from '../kubernetes/index.ts';
 import { createLabelKeeper, reactToRole, reportLabel } from '../leadership/index.ts';
@@ -284,7 +284,7 @@ function serviceOf(
       stdout,
       linesPerSecond: config.printRate,
       hides: (topic = defaultTopic.name) =>
-        (config.kubernetesAccess && isPodTopic(topic)) || topic === auditTopicIn(opened.log)?.name,
+        (config.kubernetesAccess && podPlaceOf(topic) !== null) || topic === auditTopicIn(opened.log)?.name,
       recordBytes: config.recordLimitBytes,
       now: realClock.now,
       after: realClock.after,
@@ -371,13 +371,13 @@ async function serve(
     config.collectedTaints,
   );
   context.health.add(nodes);
+  const remoteHeardMs = new Map<string, number>();
+  const hear: ApiMetrics['onAppend'] = ({ node, cluster: remote }) => {
+    if (node) nodes.hear(node);
+    if (remote) remoteHeardMs.set(remote, Date.now());
+  };
   const onKubeletProbe = (): void => cluster.routing.probed();
-  const api = apiOf(
-    context,
-    { onKubeletProbe, service, searches, backups, eraser, audit },
-    access,
-    nodes.hear,
-  );
+  const api = apiOf(context, { onKubeletProbe, service, searches, backups, eraser, audit }, access, hear);
   createGauges(instruments, {
     log: opened.log,
     replicated,
@@ -390,6 +390,8 @@ async function serve(
     groups: service.groups,
     history: cluster.history,
     nodes,
+    remoteClusters: () =>
+      (access?.tokens().clusters ?? []).map((name) => [name, remoteHeardMs.get(name) ?? 0]),
     criticalNodes: () => service.cluster.status().criticalNodes ?? [],
     disk: () => fileSystemOf(config.dataDir),
     nowMs: realClock.now,
@@ -417,12 +419,12 @@ async function serve(
 }
 
 /** For appends over either protocol. */
-function onAppend({ metrics, recent }: LoggerContext, hear?: (node: string) => void): ApiMetrics['onAppend'] {
+function onAppend({ metrics, recent }: LoggerContext, hear?: ApiMetrics['onAppend']): ApiMetrics['onAppend'] {
   const { onAppend: count } = apiMetrics(metrics);
   return (sample) => {
     count(sample);
     if (sample.code === 'ok') recent.appended(sample.seconds);
-    if (sample.code === 'ok' && sample.node) hear?.(sample.node);
+    if (sample.code === 'ok') hear?.(sample);
   };
 }
 
@@ -437,7 +439,7 @@ function apiOf(
     readonly onKubeletProbe: () => void;
   },
   access: Access | null,
-  hear: (node: string) => void,
+  hear: ApiMetrics['onAppend'],
 ): ReturnType<typeof createApi> {
   const { config, out, metrics, material, apiUrl } = context;
   const { registry } = metrics;

@@ -18,11 +18,13 @@ const USER_CHARS_MAX = 256;
 /** Kubernetes' own users and groups, such as system:masters. People can often choose their name at a proxy. */
 const RESERVED = 'system:';
 
+/** `takesRemote` says that the caller writes `Identity.cluster` into each line. Nothing else accepts the token of a remote cluster. */
 export function identify(
   { tokens, reviews }: Authorities,
   token: string,
   address: string,
   headers: IncomingHttpHeaders = {},
+  takesRemote = false,
 ): Identity | LoggerError {
   const digest = digestOf(token);
   let known = tokens();
@@ -32,9 +34,14 @@ export function identify(
     if (known !== tokens()) [known, entry] = [tokens(), tokens().find(digest)];
     return entry;
   };
-  const { name, proxy } = entry;
+  const { name, proxy, cluster } = entry;
+  if (cluster !== undefined && !takesRemote)
+    return new LoggerError(
+      'forbidden',
+      `the token of the remote cluster ${cluster} can only send to /v1/logs`,
+    );
   if (proxy === null || !headers[proxy.user])
-    return { name, current: () => entryNow()?.permissions ?? invalidToken() };
+    return { name, cluster, current: () => entryNow()?.permissions ?? invalidToken() };
   if (reviews === undefined)
     return invalidToken('a proxy can name its user only with DLOG_KUBERNETES_ACCESS');
   const subject = subjectIn(headers, proxy);

@@ -41,6 +41,8 @@ export interface Identity {
   readonly name: string | null;
   /** The user who has requested the token of this ServiceAccount. Only the audit uses it. */
   readonly requester?: string | undefined;
+  /** The remote cluster whose token this is. All its lines get that name. */
+  readonly cluster?: string | undefined;
   /** The proxy that has named this user, and in which header fields. */
   readonly proxy?: { readonly name: string; readonly headers: readonly string[] };
   /** What it may do now, or unauthorized, or access-unavailable. An open stream must call this every few seconds to keep it valid. */

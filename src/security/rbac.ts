@@ -1,5 +1,14 @@
 // Which RBAC rule gives a role on a topic. Pods' lines need the rule of `kubectl logs`, and no other rule opens them.
-import { API_GROUP, type Attributes, AUDIT_TOPIC, isPodTopic, PODS_TOPIC } from '../contract/rbac.ts';
+// The topics of a remote cluster follow the rules of ordinary topics, plus one rule for the whole cluster.
+import {
+  API_GROUP,
+  type Attributes,
+  AUDIT_TOPIC,
+  isPodTopic,
+  isRemoteTopic,
+  PODS_TOPIC,
+  podPlaceOf,
+} from '../contract/rbac.ts';
 import { TOPIC_NAME } from '../lib/text.ts';
 import { type AccessRole, ALL_TOPICS, type Grant, METRICS, Permissions, ROLES } from './permissions.ts';
 
@@ -15,6 +24,8 @@ export interface Lack {
   readonly isNamed: boolean;
   /** Multiplies the times for which its denials count. */
   readonly periods: number;
+  /** The topic belongs to a remote cluster whose namespaces have the same owners as the local ones. */
+  readonly isSame?: boolean;
 }
 
 /** The namespace whose lines a topic holds. Empty for any other topic. */
@@ -25,16 +36,48 @@ export const namespaceOf = (topic: string): string =>
 const wideOf = (role: AccessRole, topic: string): string =>
   role === 'read' && isPodTopic(topic) ? PODS_TOPIC : ALL_TOPICS;
 
+/** `remote-pods.CLUSTER.*`, which a role lists literally in `resourceNames`. */
+const isWholeCluster = (role: AccessRole, topic: string): boolean =>
+  role === 'read' && isRemoteTopic(topic) && podPlaceOf(topic)?.namespace === '*';
+
 export const isWide = (role: AccessRole, topic: string): boolean =>
-  topic === METRICS || topic === wideOf(role, topic);
+  topic === METRICS || topic === wideOf(role, topic) || isWholeCluster(role, topic);
+
+/** The rules that open a remote cluster's topic, besides those of any topic. */
+function remoteQuestionsOf({ topic, isSame }: Lack): Question[] {
+  const place = isRemoteTopic(topic) ? podPlaceOf(topic) : null;
+  if (place === null) return [];
+  const questions: Question[] = [['read', `${place.shared}.*`]];
+  if (isSame) questions.push(['read', PODS_TOPIC]);
+  if (isSame && place.namespace !== '') questions.push(['read', `${PODS_TOPIC}.${place.namespace}`]);
+  return questions;
+}
+
+/** What the allowed reads open in remote clusters. `same` has the shared topics of the clusters with namespace sameness. */
+function remoteGrantsFrom(allowed: ReadonlyMap<string, number>, same: readonly string[]): Grant[] {
+  const named = [...allowed.keys()].filter((topic) => isWholeCluster('read', topic));
+  const whole = [
+    ...named.map((topic) => topic.slice(0, -'.*'.length)),
+    ...(allowed.has(PODS_TOPIC) ? same : []),
+  ];
+  const grants = whole.map((shared): Grant => ({ role: 'read', topics: [shared, `${shared}.*`] }));
+  const sinceMs = new Map<string, number>();
+  for (const shared of same)
+    for (const [topic, firstMs] of allowed)
+      if (namespaceOf(topic) !== '') sinceMs.set(`${shared}.${namespaceOf(topic)}`, firstMs);
+  if (sinceMs.size > 0) grants.push({ role: 'read', topics: [...sinceMs.keys()], sinceMs });
+  return grants;
+}
 
 /** The rules that may allow a topic, the widest first. Those to produce to or operate one namespace's topic are rare, and count only if it is named. */
-export function questionsOf({ roles, topic, isNamed }: Lack): Question[] {
+export function questionsOf(lack: Lack): Question[] {
+  const { roles, topic, isNamed } = lack;
   const questions: Question[] = [];
   for (const role of roles) {
     if (topic === METRICS) questions.push([role, METRICS], [role, PODS_TOPIC]);
     if (topic === ALL_TOPICS) questions.push([role, wideOf(role, PODS_TOPIC)]);
     if (role !== 'read' || topic !== AUDIT_TOPIC) questions.push([role, wideOf(role, topic)]);
+    if (role === 'read') questions.push(...remoteQuestionsOf(lack));
     if (TOPIC_NAME.test(topic) && (isNamed || role === 'read' || !isPodTopic(topic)))
       questions.push([role, topic]);
   }
@@ -42,7 +85,10 @@ export function questionsOf({ roles, topic, isNamed }: Lack): Question[] {
 }
 
 /** `allowed` has the questions that Kubernetes has answered with yes, each with the time of its first lines. */
-export function permissionsFrom(allowed: Record<AccessRole, ReadonlyMap<string, number>>): Permissions {
+export function permissionsFrom(
+  allowed: Record<AccessRole, ReadonlyMap<string, number>>,
+  same: readonly string[] = [],
+): Permissions {
   const grants = ROLES.flatMap((role): Grant[] => {
     const [hasPods, hasOthers] = [allowed[role].has(wideOf(role, PODS_TOPIC)), allowed[role].has(ALL_TOPICS)];
     if (hasPods && hasOthers) return [{ role }];
@@ -53,6 +99,7 @@ export function permissionsFrom(allowed: Record<AccessRole, ReadonlyMap<string, 
       ...(sinceMs.size > 0 ? [{ role, topics: [...sinceMs.keys()], sinceMs }] : []),
     ];
   });
+  grants.push(...remoteGrantsFrom(allowed.read, same));
   const seesTotals = allowed.read.has(PODS_TOPIC) || allowed.operate.has(ALL_TOPICS);
   const [readsMetrics, readsAudit] = [allowed.read.has(METRICS), allowed.read.has(AUDIT_TOPIC)];
   return new Permissions(grants, { readsMetrics, seesTotals, readsAudit });
@@ -68,7 +115,7 @@ export function attributesOf(role: AccessRole, topic: string, own: string, isUse
       resourceAttributes: { verb: 'get', group: '', resource: 'pods', subresource: 'log', namespace },
     };
   }
-  const name = topic.endsWith('*') ? '' : topic;
+  const name = topic.endsWith('*') && !isWholeCluster(role, topic) ? '' : topic;
   const resource = role === 'read' && topic === AUDIT_TOPIC && !isUsers ? 'audit' : 'topics';
   return { resourceAttributes: { verb: role, group: API_GROUP, resource, namespace: own, name } };
 }

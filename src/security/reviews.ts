@@ -1,7 +1,7 @@
 // The identities that Kubernetes knows: tokens by TokenReview, their rights by SubjectAccessReviews (rights.ts). Anybody can send a token,
 // so unknown ones have their own queue and cache, and cannot delay or evict the identities that are in use.
 import { LRUCache } from 'lru-cache';
-import { AUDIENCE, REQUESTER, type Reviewer, type Subject } from '../contract/rbac.ts';
+import { AUDIENCE, REQUESTER, type Reviewer, remoteTopicOf, type Subject } from '../contract/rbac.ts';
 import { LoggerError, messageOf } from '../errors.ts';
 import { queueOf } from '../lib/queues.ts';
 import { Bindings } from './bindings.ts';
@@ -24,6 +24,8 @@ export interface ReviewsParts extends Omit<LivingParts, 'namespaces'> {
   readonly reviewer: Reviewer;
   /** That of the loggers. */
   readonly namespace: string;
+  /** The remote clusters in which a right to a local namespace also opens the namespace of that name. */
+  readonly sameNamespaces?: readonly string[];
   /** Whether the topic exists, and is not the audit's. */
   readonly isUsers?: (topic: string) => boolean;
   /** Gets the reason, which clients do not. */
@@ -92,9 +94,10 @@ export class Reviews {
       refresh: () => this.#bindings.refresh(),
       namespaces: () => this.#bindings.namespacesOf(subject),
     };
+    const same = (this.#parts.sameNamespaces ?? []).map(remoteTopicOf);
     const rights =
       this.#rights.get(key) ??
-      new Rights({ review, inTurn, mentions, bindings, lastWriteMs, living: this.#living, now });
+      new Rights({ review, inTurn, mentions, bindings, lastWriteMs, living: this.#living, same, now });
     this.#rights.set(key, rights);
     return rights;
   }

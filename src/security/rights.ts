@@ -4,14 +4,14 @@
 // topics covers it. Only the topics that a request needs are reviewed. Each is allowed, denied, or undecided: its review has not ended,
 // or has failed. A prefix may select thousands, so the likely ones come first, and the others wait in a backlog.
 import { setTimeout as delay } from 'node:timers/promises';
-import { AUDIT_TOPIC, PODS_TOPIC } from '../contract/rbac.ts';
+import { AUDIT_TOPIC, PODS_TOPIC, podPlaceOf } from '../contract/rbac.ts';
 import { LoggerError } from '../errors.ts';
 import { atOnceOf } from '../lib/queues.ts';
 import { filterInTurns, mapInTurns } from '../lib/turns.ts';
 import { Lease, RENEW_MS, RETRY_MS, VALID_MS } from './lease.ts';
 import type { LivingTopics } from './living-topics.ts';
 import { ALL_TOPICS, isPrefix, METRICS, type Need, Permissions, ROLES, selects } from './permissions.ts';
-import { isWide, type Lack, namespaceOf, permissionsFrom, type Question, questionsOf } from './rbac.ts';
+import { isWide, type Lack, permissionsFrom, type Question, questionsOf } from './rbac.ts';
 
 /** After this, a request with a prefix goes on with the topics that are allowed so far. */
 const PATIENCE_MS = 3000;
@@ -39,6 +39,8 @@ export interface RightsParts {
   readonly bindings: { refresh(): Promise<void> | null; namespaces(): ReadonlySet<string> };
   readonly lastWriteMs: (topic: string) => number;
   readonly living: LivingTopics;
+  /** The shared topics of the remote clusters whose namespaces have the same owners as the local ones. */
+  readonly same: readonly string[];
   readonly now: () => number;
 }
 
@@ -83,7 +85,7 @@ export class Rights {
         this.#permissionsUntilMs = Math.min(this.#permissionsUntilMs, now() + VALID_MS - ageMs);
         if (mayRenew && ageMs >= RENEW_MS) void inTurn(() => this.#ask([role, topic]));
       }
-    this.#permissions = permissionsFrom(allowed);
+    this.#permissions = permissionsFrom(allowed, this.#parts.same);
     return this.#permissions;
   }
 
@@ -125,7 +127,7 @@ export class Rights {
     const living = need.patterns.some(isPrefix) ? this.#parts.living.names : NO_TOPICS;
     const last = this.#lastLacking.get(need);
     if (last?.permissions === permissions && last.living === living) return last.lacks;
-    const lacks = lacksOf(need, permissions, living);
+    const lacks = lacksOf(need, permissions, living, this.#parts.same);
     // Only the last need, since each list may take a megabyte.
     this.#lastLacking = new WeakMap([[need, { permissions, living, lacks }]]);
     return lacks;
@@ -177,7 +179,7 @@ export class Rights {
     if (listing !== null) await Promise.race([listing, delay(BINDINGS_WAIT_MS, null, { ref: false })]);
     const bound = bindings.namespaces();
     return await filterInTurns(lacks, ({ roles, topic }) => {
-      const namespace = namespaceOf(topic);
+      const namespace = podPlaceOf(topic)?.namespace ?? '';
       return (
         bound.has(namespace) || mentions(namespace) || roles.some((role) => this.#granted[role].has(topic))
       );
@@ -255,17 +257,24 @@ function lacksOf(
   { roles, names, patterns, admits }: Need,
   permissions: Permissions,
   living: readonly string[],
+  same: readonly string[],
 ): Lack[] {
   if (permissions.everywhere(roles) && permissions.onTopic(roles, AUDIT_TOPIC)) return [];
   const isLacking = (topic: string): boolean => !permissions.allows(roles, topic);
-  const isAdmitted = (topic: string): boolean =>
-    admits === undefined || namespaceOf(topic) === '' || admits(namespaceOf(topic));
+  const isAdmitted = (topic: string): boolean => {
+    const namespace = podPlaceOf(topic)?.namespace;
+    return admits === undefined || !namespace || admits(namespace);
+  };
+  const isSame = (topic: string): boolean =>
+    same.length > 0 && same.includes(podPlaceOf(topic)?.shared ?? '');
   const known = living.filter((topic) => selects(patterns, topic) && isAdmitted(topic));
   const selected = [...patterns.filter((one) => !isPrefix(one)), ...known].filter(isLacking);
   const periods = 1 + selected.length / DENIALS_PER_PERIOD;
   return [
-    ...names.filter(isLacking).map((topic) => ({ roles, topic, isNamed: true, periods: NAMED_PERIODS })),
-    ...selected.map((topic) => ({ roles, topic, isNamed: false, periods })),
+    ...names
+      .filter(isLacking)
+      .map((topic) => ({ roles, topic, isNamed: true, periods: NAMED_PERIODS, isSame: isSame(topic) })),
+    ...selected.map((topic) => ({ roles, topic, isNamed: false, periods, isSame: isSame(topic) })),
   ];
 }
 

@@ -1,6 +1,8 @@
 // Gives each key, such as a namespace, a topic `PARENT.KEY` in the budget of a parent topic, and deletes such topics if too many are unused.
 // A sender has one queue for all keys, so a key that cannot get a topic is not refused: its records go to the parent.
+import { isRemoteTopic, podPlaceOf } from '../contract/rbac.ts';
 import { LoggerError } from '../errors.ts';
+import { remembered } from '../lib/bounded-cache.ts';
 import type { Clock } from '../lib/clock.ts';
 import { TOPIC_NAME } from '../lib/text.ts';
 import { FORMAT, NARROW_PARTITIONS_MAX, PARTITIONS_MAX, type PartitionPlace } from '../log/index.ts';
@@ -20,6 +22,8 @@ const EMPTY_TOPICS_MAX = 1000;
 export const READY_PARTITIONS = 500;
 /** A warning comes this many topics early, because lines that went to the parent stay there. */
 const NOTICE_PARTITIONS = 50;
+/** The remote clusters share this part of the partitions equally, so none can take the topics of another cluster's namespaces. */
+const REMOTE_SHARE = 1 / 2;
 const AUTOMATIC: Cause = { isAutomatic: true };
 const DELETED_AT_ONCE = 500;
 const WARNING_PERIOD_MS = 60_000;
@@ -30,9 +34,21 @@ export interface RoutingParts extends Pick<TopicParts, 'log' | 'replicated' | 'a
   readonly warn: (fields: object, text: string) => void;
 }
 
+/** The number of topics of each remote cluster, by its shared topic. */
+const remoteCountsIn = remembered((all: readonly ServedTopic[]): ReadonlyMap<string, number> => {
+  const counts = new Map<string, number>();
+  for (const { name } of all) {
+    const place = isRemoteTopic(name) ? podPlaceOf(name) : null;
+    if (place !== null) counts.set(place.shared, (counts.get(place.shared) ?? 0) + 1);
+  }
+  return counts;
+});
+
 export class Routing {
   readonly #parts: RoutingParts;
-  readonly #topics: Pick<Topics, 'find' | 'create'>;
+  readonly #topics: Pick<Topics, 'all' | 'find' | 'create'>;
+  /** The creations in progress, by parent. */
+  readonly #creating = new Map<string, number>();
   /** Since when a topic has been empty, and no key was routed to it. */
   readonly #unusedSince = new WeakMap<
     ServedTopic,
@@ -40,7 +56,7 @@ export class Routing {
   >();
   #warnedMs = Number.NEGATIVE_INFINITY;
 
-  constructor(parts: RoutingParts, topics: Pick<Topics, 'find' | 'create'>) {
+  constructor(parts: RoutingParts, topics: Pick<Topics, 'all' | 'find' | 'create'>) {
     this.#parts = parts;
     this.#topics = topics;
   }
@@ -57,8 +73,19 @@ export class Routing {
     const { budgetBytes, otlpFormat } = atEnd.withId(parent.topicId)?.settings ?? parent.settings;
     if (newest === undefined && (budgetBytes === null || !this.#hasRoomFor(name, parent))) return parent;
     const settings = { 'budget.topic': parent.name, 'otlp.format': otlpFormat, ...OF_PATTERN };
-    // A user's creation may come first.
-    return this.#orParent((await this.#topics.create(name, { settings })).topic ?? parent, parent);
+    this.#countCreation(parent, 1);
+    try {
+      // A user's creation may come first.
+      return this.#orParent((await this.#topics.create(name, { settings })).topic ?? parent, parent);
+    } finally {
+      this.#countCreation(parent, -1);
+    }
+  }
+
+  #countCreation({ name }: ServedTopic, change: number): void {
+    const count = (this.#creating.get(name) ?? 0) + change;
+    if (count === 0) this.#creating.delete(name);
+    else this.#creating.set(name, count);
   }
 
   /** Implements `Topics.routeIfExists`. */
@@ -102,8 +129,16 @@ export class Routing {
   ): Promise<readonly ServedTopic[]> {
     const { log, appends, formatObstacle } = this.#parts;
     const { atEnd } = log.tables;
-    const unused = topics.filter((topic) => this.#isUnused(topic));
-    const lacking = atEnd.partitionCount + SPARE_PARTITIONS + READY_PARTITIONS - PARTITIONS_MAX;
+    const empty = topics.filter((topic) => this.#isUnused(topic));
+    // A remote cluster that has used up its share gets room from its own empty topics.
+    const crowding = empty.filter(
+      ({ settings }) => this.#remoteShortage(settings.budgetTopic ?? '') !== null,
+    );
+    const unused = crowding.length > 0 ? crowding : empty;
+    const lacking = Math.max(
+      crowding.length,
+      atEnd.partitionCount + SPARE_PARTITIONS + READY_PARTITIONS - PARTITIONS_MAX,
+    );
     // Only this level continues the offsets. A log with that many topics has it already.
     if ((unused.length <= emptyMax && lacking <= 0) || formatObstacle(FORMAT.namespaces, AUTOMATIC) !== null)
       return [];
@@ -157,6 +192,24 @@ export class Routing {
     return `there are ${used} of ${PARTITIONS_MAX} possible partitions: delete topics, or shorten their retention.ms`;
   }
 
+  /** Implements `Topics.shortageIn`. */
+  shortageIn(parent: string): string | null {
+    return this.shortage ?? this.#remoteShortage(parent);
+  }
+
+  #remoteShortage(parent: string): string | null {
+    if (!isRemoteTopic(parent)) return null;
+    const counts = remoteCountsIn(this.#topics.all);
+    const isWide = this.#parts.formatObstacle(FORMAT.namespaces, AUTOMATIC) === null;
+    const share = Math.floor(
+      (REMOTE_SHARE * (isWide ? PARTITIONS_MAX : ROUTED_PARTITIONS_MIN)) / counts.size,
+    );
+    const used = (counts.get(parent) ?? 0) + (this.#creating.get(parent) ?? 0);
+    return used < share
+      ? null
+      : `each remote cluster can have ${share} topics: delete topics, or shorten their retention.ms`;
+  }
+
   /** Implements `Topics.comingShortage`. */
   get comingShortage(): string | null {
     return this.#formatShortage(NOTICE_PARTITIONS);
@@ -172,7 +225,7 @@ export class Routing {
   }
 
   #hasRoomFor(topic: string, parent: ServedTopic): boolean {
-    const { shortage } = this;
+    const shortage = this.shortageIn(parent.name);
     if (shortage !== null)
       this.#warn(
         topic,

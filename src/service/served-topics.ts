@@ -83,6 +83,10 @@ export class ServedTopics extends CommittedTopics implements Topics {
     return this.#routing.shortage;
   }
 
+  shortageIn(parent: string): string | null {
+    return this.#routing.shortageIn(parent);
+  }
+
   get comingShortage(): string | null {
     return this.#routing.comingShortage;
   }

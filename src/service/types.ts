@@ -355,6 +355,8 @@ export interface Topics {
   appendAll(batches: readonly AddressedBatch[]): Promise<AppendResult>;
   /** Why `route` can create no further topic; null if it can. Every logger knows it. */
   readonly shortage: string | null;
+  /** As `shortage`, for one parent. A remote cluster may also have used up its share of the partitions. */
+  shortageIn(parent: string): string | null;
   /** Why the format level will soon cause a shortage; null if it will not. */
   readonly comingShortage: string | null;
   /**

@@ -17,6 +17,7 @@ const namespaces = unit('search/namespaces');
 const limited = unit('search/limited');
 const podStates = unit('search/pod-states');
 const undecided = unit('api/request/undecided');
+const remote = unit('api/request/remote-clusters');
 const recreated = unit('api/request/new-namespace');
 
 export const ACCESS_MUTANTS = mutantsOf({
@@ -136,6 +137,19 @@ export const ACCESS_MUTANTS = mutantsOf({
     'this.#identity.name !== identity?.name',
     'false',
     unit('kafka/renewal'),
+  ],
+  "a remote cluster's token works on every route": [IDENTIFY, '&& !takesRemote', '&& false', remote],
+  "a remote cluster's lines keep the cluster that they claim": [
+    'src/api/ingest/routes.ts',
+    'router, cluster)',
+    'router)',
+    remote,
+  ],
+  'a local right opens every remote cluster': [
+    'src/security/rbac.ts',
+    '{ role, topics: POD_TOPICS }',
+    "{ role, topics: [...POD_TOPICS, 'remote-pods.*'] }",
+    remote,
   ],
   'a proxy names a group of the system': [IDENTIFY, '!group.startsWith(RESERVED)', 'true', reviews],
   "a tenant's RoleBinding publishes loggers": [

@@ -64,6 +64,7 @@ export const OWNER_MUTANTS = {
     'true',
   ),
   ...without('api/ingest/otlp/index.ts', 'api/ingest/otlp-twins', 'origin.isOfSdk ? `', ['origin.isOfSdk']),
+  ...withoutEach('api/ingest/otlp/index.ts', 'api/request/remote-clusters', ['${cluster}']),
   ...without('groups/subscriptions.ts', 'groups/twins', '[topicRegex, topicNames]', [
     'topicRegex',
     'topicNames',

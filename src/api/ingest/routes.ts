@@ -2,12 +2,14 @@
 
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { JSON_TYPE, jsonOf, LINES_RESULT, type LinesResult, NDJSON } from '../../contract/index.ts';
+import { remoteTopicOf } from '../../contract/rbac.ts';
 import { type ErrorCode, LoggerError } from '../../errors.ts';
 import { otlpBodyBytes } from '../bounds.ts';
 import { type ApiContext, LOKI_OTLP_ROUTE, OTLP_ROUTE } from '../context.ts';
 import { PUSHING, TENANT_PARAMETER, tenantOf } from '../loki/parameters.ts';
 import { json, type Operation, parameter, whole } from '../openapi.ts';
 import type { Answer } from '../problems.ts';
+import { identityOf } from '../request/access.ts';
 import { CODING_PARAMETER, PRODUCER_ERRORS, PRODUCER_PARAMETERS } from '../request/append-fields.ts';
 import { contentType, essence, readQuery, stampAfter, stampOf, wholeNumber } from '../request/parameters.ts';
 import { inPath, named, type Rule } from '../request/rule.ts';
@@ -83,10 +85,14 @@ async function postLogs(
   const type = contentType(headers, [PROTOBUF, JSON_TYPE], PROTOBUF);
   if (stampAfter(stampOf(headers), headers) !== null)
     throw new LoggerError('invalid-producer', 'OTLP has no producers: omit the header fields');
-  if (headers['dlog-node']) request.sample.node = String(headers['dlog-node']);
   const otlp = await loadOtlp();
   const encoding = type === JSON_TYPE ? otlp.JSON_ENCODING : otlp.PROTOBUF_ENCODING;
   const topic = isLoki ? tenantOf(request) : headers['dlog-topic']?.toString();
+  const cluster = identityOf(request.raw.headers)?.cluster;
+  if (cluster !== undefined) {
+    requireRemoteTopic(cluster, topic);
+    request.sample.cluster = cluster;
+  } else if (headers['dlog-node']) request.sample.node = String(headers['dlog-node']);
   const isByNamespace = !isLoki && topic !== undefined && topic.endsWith(BY_NAMESPACE);
   return ingest(request, reply, context, {
     format: 'otlp',
@@ -96,7 +102,7 @@ async function postLogs(
     isByNamespace,
     sender: headers['dlog-sender']?.toString(),
     partition: partitionOf('Dlog-Partition', headers['dlog-partition']?.toString()),
-    read: (body, router) => otlp.readLogs(encoding, body, router),
+    read: (body, router) => otlp.readLogs(encoding, body, router, cluster),
     answer: (_stored, rejected, recordBytes) =>
       isLoki && rejected === 0 ? NO_CONTENT : success(type, otlp.responseOf(encoding, rejected, recordBytes)),
   });
@@ -104,6 +110,16 @@ async function postLogs(
 
 /** After a topic's name: each namespace's lines go to a topic of their own, or else to that one. */
 const BY_NAMESPACE = '.{namespace}';
+
+/** Any other name could create a topic outside the cluster's budget, if the logger creates missing topics. */
+function requireRemoteTopic(cluster: string, topic: string | undefined): void {
+  const expected = remoteTopicOf(cluster) + BY_NAMESPACE;
+  if (topic !== expected)
+    throw new LoggerError(
+      'forbidden',
+      `the token of the remote cluster ${cluster} needs Dlog-Topic: ${expected}`,
+    );
+}
 
 const inTopicHeader: Rule['topics'] = ({ headers }, defaultTopic) => {
   const topic = headers['dlog-topic']?.toString() ?? defaultTopic;
@@ -184,7 +200,7 @@ const OTLP: Operation = {
   description:
     'Each log record becomes one record: JSON, or its line if the topic has `otlp.format=line`. Any logger takes this request.',
   tags: ['log'],
-  rule: { roles: ['produce'], topics: inTopicHeader },
+  rule: { roles: ['produce'], topics: inTopicHeader, takesRemote: true },
   parameters: [
     parameter(
       'header',

@@ -20,7 +20,7 @@ import {
   selects,
 } from '../../security/index.ts';
 import type { LoggerService, ServedTopic } from '../../service/index.ts';
-import { OPEN, type Target } from './rule.ts';
+import { OPEN, type Rule, type Target } from './rule.ts';
 
 /** Plugins serve these static files. */
 const FILES = /^\/(docs|page)(\/|$)/;
@@ -188,12 +188,12 @@ export function guard(
   const timer = setInterval(access.reviews ? checkInTurns : noticeChange, checkMs).unref();
   app.addHook('onClose', async () => clearInterval(timer));
   app.addHook('onRequest', (request, _reply, done) => {
-    const { roles } = ruleOf(request);
-    if (roles.length === 0 || (request.routeOptions.url === METRICS && !access.metricsNeedToken))
+    const rule = ruleOf(request);
+    if (rule.roles.length === 0 || (request.routeOptions.url === METRICS && !access.metricsNeedToken))
       return done();
     noticeChange();
     const { headers, socket } = request.raw;
-    const identity = authenticate(request.raw, roles, access);
+    const identity = authenticate(request.raw, rule, access);
     if (identity instanceof LoggerError) return done(identity);
     const caller = { identity, request, need: targetOf(request, service) };
     callers.set(headers, caller);
@@ -211,11 +211,17 @@ export function guard(
 
 function authenticate(
   { headers, socket }: IncomingMessage,
-  [role]: readonly AccessRole[],
+  { roles: [role], takesRemote }: Rule,
   access: Access,
 ): Identity | LoggerError {
   if (headers.authorization !== undefined)
-    return identify(access, tokenIn(headers.authorization) ?? '', socket.remoteAddress ?? '', headers);
+    return identify(
+      access,
+      tokenIn(headers.authorization) ?? '',
+      socket.remoteAddress ?? '',
+      headers,
+      takesRemote,
+    );
   const wanted = access.reviews
     ? 'of Kubernetes: dlog sends one with --kube, and "dlog page --kube" opens the page with one'
     : `with the role ${role}`;

@@ -10,6 +10,8 @@ export interface Rule {
   readonly roles: readonly AccessRole[];
   /** Must not throw: the handler checks the parameters. */
   readonly topics: (request: FastifyRequest, defaultTopic: string) => Target;
+  /** The route accepts the tokens of remote clusters, so its handler must enforce their cluster. */
+  readonly takesRemote?: true;
 }
 
 /** It may have `roles` too, if its patterns select for more than the rule's. */

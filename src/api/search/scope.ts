@@ -3,7 +3,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { FastifyRequest } from 'fastify';
-import { PODS_TOPIC } from '../../contract/rbac.ts';
+import { isRemoteTopic, podPlaceOf } from '../../contract/rbac.ts';
 import { LoggerError } from '../../errors.ts';
 import { remembered } from '../../lib/bounded-cache.ts';
 import { loopShare } from '../../lib/loop-share.ts';
@@ -47,9 +47,14 @@ export type Scope = CursorScope & {
   readonly sinceMsOf: (topic: string) => number;
   /** Why lines that the caller expects are not in these topics: access-unavailable or too-many-topics. */
   readonly gap: LoggerError | null;
-  /** The shared topic, if the caller may not read it and it may have earlier lines of these namespaces. See shared-lines.ts. */
-  readonly shared?: { readonly topic: ServedTopic; readonly namespaces: readonly string[] } | undefined;
+  readonly shared?: readonly SharedTopic[];
 };
+
+/** A shared topic that the caller may not read, and that may have earlier lines of these namespaces. See shared-lines.ts. */
+export interface SharedTopic {
+  readonly topic: ServedTopic;
+  readonly namespaces: readonly string[];
+}
 
 /** The values of a parameter that may repeat, and may have several with commas between them. */
 export const listOf = (given: string | readonly string[]): string[] =>
@@ -175,7 +180,7 @@ function selectedBy(patterns: readonly string[], request: FastifyRequest, servic
   const { existing, permissions, topics, hidden } = selectionNow(request, service);
   const { names, admits } = targetOf(request, service);
   const isWanted = (name: string): boolean =>
-    selects(patterns, name) && admits?.(name.slice(PODS_TOPIC.length + 1)) !== false;
+    selects(patterns, name) && admits?.(podPlaceOf(name)?.namespace ?? '') !== false;
   const wanted = [...names, ...permissions.namesOn('read').filter(isWanted)];
   const gap =
     undecidedOf(request) ?? wanted.map((name) => diversionOf(name, request, service)).find(Boolean) ?? null;
@@ -202,15 +207,16 @@ function namedTopic(name: string, request: FastifyRequest, service: LoggerServic
 
 /** Says why a namespace's lines go to the shared topic. Null if they do not, or if the caller may read them there. */
 function diversionOf(name: string, request: FastifyRequest, { topics }: LoggerService): LoggerError | null {
-  const parent = name.startsWith(`${PODS_TOPIC}.`) ? topics.find({ name: PODS_TOPIC }) : undefined;
+  const place = podPlaceOf(name);
+  const parent = place?.namespace ? topics.find({ name: place.shared }) : undefined;
   if (parent === undefined) return null;
   const topic = topics.find({ name });
   const isTaken = topic !== undefined && !takesRoutedLines(topic.settings, parent);
-  const reason = topic ? isTaken && `the topic ${name} is a user's` : topics.shortage;
-  if (!reason || permissionsOf(request).onTopic(['read'], PODS_TOPIC)) return null;
+  const reason = topic ? isTaken && `the topic ${name} is a user's` : topics.shortageIn(parent.name);
+  if (!reason || permissionsOf(request).onTopic(['read'], parent.name)) return null;
   // Only a right in a namespace has a time. Another caller reads the user's topic for its own records.
   if (isTaken && permissionsOf(request).sinceMsOf(name) === 0) return null;
-  const detail = `The lines for ${name} go to the topic ${PODS_TOPIC}, which needs the right to all namespaces, because ${reason}.`;
+  const detail = `The lines for ${name} go to the topic ${parent.name}, which needs the right to all namespaces, because ${reason}.`;
   return new LoggerError('too-many-topics', detail);
 }
 
@@ -225,13 +231,17 @@ function sharedOf(
   names: readonly string[],
   request: FastifyRequest,
   { topics }: LoggerService,
-): Scope['shared'] {
-  const prefix = `${PODS_TOPIC}.`;
-  const own = new Set(names.filter((name) => name.startsWith(prefix)));
-  const topic = own.size > 0 ? topics.find({ name: PODS_TOPIC }) : undefined;
-  if (!topic?.partitions.some(({ offsets }) => offsets.first < offsets.commit)) return undefined;
-  if (!mayHaveBeenFull(topics.all) || permissionsOf(request).onTopic(['read'], PODS_TOPIC)) return undefined;
-  return { topic, namespaces: Array.from(own, (name) => name.slice(prefix.length)) };
+): SharedTopic[] {
+  const places = [...new Set(names)].flatMap((name) => podPlaceOf(name) ?? []);
+  const own = places.filter(({ namespace }) => namespace !== '');
+  return [...Map.groupBy(own, ({ shared }) => shared)].flatMap(([name, inCluster]) => {
+    const topic = topics.find({ name });
+    if (!topic?.partitions.some(({ offsets }) => offsets.first < offsets.commit)) return [];
+    // A remote cluster has its own limit, which changes with the number of clusters.
+    if (!isRemoteTopic(name) && !mayHaveBeenFull(topics.all)) return [];
+    if (permissionsOf(request).onTopic(['read'], name)) return [];
+    return { topic, namespaces: inCluster.map(({ namespace }) => namespace) };
+  });
 }
 
 export const tagOf = remembered((topic: ServedTopic): number => topicTagOf(topic.topicId));

@@ -1,13 +1,12 @@
 // A namespace that got no topic at the limit of partitions has lines in `pods`, which its team may not read. They stay there after the
 // namespace has got its topic. The team's answer must not be complete then, so the logger looks for such a line itself.
 import { LRUCache } from 'lru-cache';
-import { PODS_TOPIC } from '../../contract/rbac.ts';
 import { LoggerError } from '../../errors.ts';
 import { AHEAD_MS_MAX, type Period } from '../../search/index.ts';
 import type { ServedTopic } from '../../service/index.ts';
 import { DEADLINES } from './deadlines.ts';
 import { type Searcher, SearchRun } from './run.ts';
-import type { Scope } from './scope.ts';
+import type { Scope, SharedTopic } from './scope.ts';
 
 /** So many terms fit into a query. */
 const NAMESPACES_PER_QUERY = 50;
@@ -58,12 +57,22 @@ async function newestMsOf(
 }
 
 /** The scope with a gap if the shared topic has lines of the caller's namespaces since the start of the period, or cannot be searched. */
-export async function withSharedLines(scope: Scope, { sinceMs }: Period, searches: Searcher): Promise<Scope> {
-  if (scope.gap !== null || scope.shared === undefined) return scope;
-  const { topic, namespaces } = scope.shared;
+export async function withSharedLines(scope: Scope, period: Period, searches: Searcher): Promise<Scope> {
+  let checked = scope;
+  for (const shared of scope.shared ?? [])
+    if (checked.gap === null) checked = await withLinesOf(shared, scope, period, searches);
+  return checked;
+}
+
+async function withLinesOf(
+  { topic, namespaces }: SharedTopic,
+  scope: Scope,
+  { sinceMs }: Period,
+  searches: Searcher,
+): Promise<Scope> {
   const lastMs = Math.max(...topic.partitions.map(({ lastLogMs }) => lastLogMs));
   if (lastMs + AHEAD_MS_MAX < sinceMs) return scope;
-  const createdMsOf = (namespace: string): number => scope.sinceMsOf(`${PODS_TOPIC}.${namespace}`);
+  const createdMsOf = (namespace: string): number => scope.sinceMsOf(`${topic.name}.${namespace}`);
   const left = namespaces.filter((one) => one.length <= NAMESPACE_CHARS_MAX && createdMsOf(one) <= lastMs);
   while (left.length > 0) {
     const some = left.splice(0, NAMESPACES_PER_QUERY);
@@ -73,7 +82,7 @@ export async function withSharedLines(scope: Scope, { sinceMs }: Period, searche
       () => Number.POSITIVE_INFINITY,
     );
     if (newestMs < sinceMs) continue;
-    const place = `in the topic ${PODS_TOPIC}, which needs the right to all namespaces`;
+    const place = `in the topic ${topic.name}, which needs the right to all namespaces`;
     const detail = Number.isFinite(newestMs)
       ? `Lines of your namespaces are ${place}: they had no topic of their own when they arrived.`
       : `Lines of your namespaces may be ${place}, and could not be checked now.`;

@@ -48,6 +48,8 @@ export interface GaugedParts {
   readonly groups: Pick<Groups, 'highestLags'>;
   readonly history: Pick<LeadershipHistory, 'known'>;
   readonly nodes: Pick<NodesCheck, 'silences'>;
+  /** Each with the time of its last request that this logger has stored, or 0. */
+  readonly remoteClusters: () => readonly (readonly [name: string, heardMs: number])[];
   readonly criticalNodes: () => readonly CriticalNode[];
   readonly disk: () => Promise<FileSystem>;
   /** The clock of `replicated`. */
@@ -100,13 +102,26 @@ function historyGauges({ readEach }: Instruments, { replicated, history }: Gauge
   );
 }
 
-function nodeGauges({ readEach }: Instruments, { nodes, replicated, criticalNodes }: GaugedParts): void {
+function nodeGauges(
+  { readEach }: Instruments,
+  { nodes, remoteClusters, replicated, criticalNodes }: GaugedParts,
+): void {
   // Not `node`, which many configurations of Prometheus set to the node of the scraped pod.
   readEach(
     'node_heard_timestamp_seconds',
     'On the leader, for each node that should have a collector: when its last line or heartbeat arrived; 0 if none has in this leadership',
     ['collected_node'],
     () => nodes.silences().map(([node, ms]) => [node, ms === null ? 0 : (Date.now() - ms) / 1000] as const),
+  );
+  // Not `cluster`, which many configurations of Prometheus set to the cluster of the scraped pod.
+  readEach(
+    'remote_cluster_heard_timestamp_seconds',
+    'On the leader, for each remote cluster that has a token: when its last line or heartbeat arrived; 0 if none has reached this logger since its start',
+    ['remote_cluster'],
+    () =>
+      (replicated.role.kind === 'leader' ? remoteClusters() : []).map(
+        ([name, ms]) => [name, ms / 1000] as const,
+      ),
   );
   readEach(
     'critical_node_pods',

@@ -32,6 +32,9 @@ async function declaring(...more) {
     topics,
     names: () => topics.all.slice(1).map(({ name }) => name),
     route: (key: string) => topics.route(topics.named('pods'), key),
+    wait(ms: number) {
+      nowMs += ms;
+    },
     keep(afterMs = 0) {
       nowMs += afterMs;
       return keepTopics(
@@ -196,4 +199,31 @@ test('the parent takes the records that a topic would refuse', async () => {
   const { log, replicated } = logger;
   const { topics } = serviceOn({ log, replicated, lackOfRoom: () => new LoggerError('disk-full') });
   assert.equal((await topics.route(topics.named('pods'), 'full')).name, 'pods');
+});
+
+test("a remote cluster's namespaces take only its share of the partitions, and its empty topics make room", async () => {
+  const patterns = Array.from({ length: 100 }, (_, at) => ({ ...PATTERN, name: `remote-pods.c${at}.*` }));
+  const { topics, route, keep, wait } = await declaring(...patterns);
+  await keep();
+  const routeIn = (cluster: string, key: string) => topics.route(topics.named(`remote-pods.${cluster}`), key);
+  const flood = await Promise.all(Array.from({ length: 200 }, (_, at) => routeIn('c0', `n${at}`)));
+  const own = flood.filter(({ name }) => name !== 'remote-pods.c0');
+  assert.equal(own.length + 1, PARTITIONS_MAX / 2 / patterns.length);
+  assert.match(topics.shortageIn('remote-pods.c0'), /each remote cluster can have 80 topics/);
+  assert.equal((await routeIn('c1', 'shop')).name, 'remote-pods.c1.shop');
+  assert.equal((await route('shop')).name, 'pods.shop');
+
+  await write(own[0]);
+  const generated = () => topics.all.filter(({ settings }) => settings.isGenerated);
+  await keep();
+  wait(UNUSED_MS);
+  // This call keeps a thousand empty topics, so it deletes only those that are in the way.
+  await topics.deleteUnused(generated());
+  assert.deepEqual(
+    generated()
+      .map(({ name }) => name)
+      .sort(),
+    ['pods.shop', own[0].name, 'remote-pods.c1.shop'],
+  );
+  assert.equal((await routeIn('c0', 'late')).name, 'remote-pods.c0.late');
 });

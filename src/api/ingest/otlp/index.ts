@@ -19,6 +19,7 @@ import {
   textIn,
   withoutReader,
 } from './record.ts';
+import { inCluster } from './remote.ts';
 
 export { JSON_ENCODING } from './json.ts';
 export { PROTOBUF_ENCODING } from './protobuf.ts';
@@ -38,10 +39,18 @@ const knownFields = new BoundedCache<Fields>(MiB / 4);
 /** What a cached buffer takes besides its bytes, roughly. */
 const BUFFER_BYTES = 200;
 
-/** Adds the records to their destinations, and returns how many were rejected for their size. Throws invalid-request or body-too-large. */
-export function* readLogs(encoding: OtlpEncoding, body: Buffer, router: Router): Steps<number> {
+/**
+ * Adds the records to their destinations, and returns how many were rejected for their size. `cluster` replaces the cluster that they
+ * name. Throws invalid-request or body-too-large.
+ */
+export function* readLogs(
+  encoding: OtlpEncoding,
+  body: Buffer,
+  router: Router,
+  cluster?: string,
+): Steps<number> {
   if (body.length === 0) return 0;
-  const logs = new Logs(router);
+  const logs = new Logs(router, cluster);
   try {
     const request = yield* encoding.open(body, router.main.recordBytes);
     yield* request.each('ExportLogsServiceRequest', (item) => logs.addResource(item));
@@ -96,9 +105,13 @@ const withText = (record: LogRecord, { timeMs, nanos, value }: TimedText): LogRe
 const isLine = (text: TimedText | null): text is TimedText =>
   text !== null && text.timeMs >= LINE_TIME_MIN_MS && text.timeMs < 10 * LINE_TIME_MIN_MS;
 
-function* decodeOrigin(item: Encoded, fingerprint: string | null): Steps<Origin | null> {
+/** The same resource gives another origin for each remote cluster. No fingerprint has a character beyond Latin-1. */
+const originKeyOf = (fingerprint: string | null, cluster: string | undefined): string | null =>
+  fingerprint === null || cluster === undefined ? fingerprint : `${cluster}\u0100${fingerprint}`;
+
+function* decodeOrigin(item: Encoded, fingerprint: string | null, cluster?: string): Steps<Origin | null> {
   const fields = yield* item.decode('ResourceLogs');
-  const origin = fields && originOf(fields);
+  const origin = fields && originOf(cluster === undefined ? fields : inCluster(fields, cluster));
   yield;
   if (origin === null || fingerprint === null) return origin;
   return origins.set(fingerprint, origin, 4 * BUFFER_BYTES + fingerprint.length + 2 * origin.header.length);
@@ -115,20 +128,23 @@ function* decodeScope(item: Encoded, fingerprint: string | null): Steps<Buffer |
 class Logs {
   rejected = 0;
   readonly #router: Router;
+  readonly #cluster: string | undefined;
   readonly #writer = new RecordWriter();
   #sizeBytes = 0;
   #stepEndBytes = STEP_BYTES;
   /** Of the current log record in the request. */
   #index = -1;
 
-  constructor(router: Router) {
+  constructor(router: Router, cluster: string | undefined) {
+    this.#cluster = cluster;
     this.#router = router;
   }
 
   *addResource(item: Encoded): Steps<void> {
-    const fingerprint = item.fingerprint?.('ResourceLogs') ?? null;
+    const fingerprint = originKeyOf(item.fingerprint?.('ResourceLogs') ?? null, this.#cluster);
     const origin =
-      (fingerprint !== null && origins.get(fingerprint)) || (yield* decodeOrigin(item, fingerprint));
+      (fingerprint !== null && origins.get(fingerprint)) ||
+      (yield* decodeOrigin(item, fingerprint, this.#cluster));
     const destination = yield* this.#router.of(origin?.namespace ?? '');
     this.#count(0);
     if (this.#endsStep()) yield;

@@ -215,7 +215,7 @@ const entityOf = ({ type, idKeys, descriptionKeys, schemaUrl }: EntityRef): stri
 const stringOf = (value: Text): string =>
   typeof value === 'string' ? JSON.stringify(value) : `{"$string":"${value.toString('base64')}"}`;
 
-function anyOf(value: AnyValue | null | undefined): string {
+export function anyOf(value: AnyValue | null | undefined): string {
   if (!value) return 'null';
   // The unset fields of protobufjs's messages are inherited, and have default values.
   const has = (name: keyof AnyValue): boolean => Object.hasOwn(value, name);

@@ -73,6 +73,10 @@ async function leaderParts(t: TestContext) {
       ],
     },
     criticalNodes: () => [{ node: 'n', component: 'logger', pods: ['a', 'b'], podToDelete: 'b' }],
+    remoteClusters: () => [
+      ['prod', 70_000],
+      ['new', 0],
+    ],
     nodes: {
       silences: () => [
         ['heard', 60_000],
@@ -138,11 +142,11 @@ test('a leader shows its own state and that of each follower', async (t) => {
   );
 });
 
-test('a leader shows the last changes of the leader, and when it heard each node', async (t) => {
+test('a leader shows the last changes of the leader, and when it heard each node and remote cluster', async (t) => {
   const { scrape } = await scraped(t);
   t.mock.method(Date, 'now', () => 100_000);
   const shown = [...(await scrape())].filter(([name]) =>
-    /^(critical_node|leadership_(fault|start|write)|node_heard)_/.test(name),
+    /^(critical_node|leadership_(fault|start|write)|node_heard|remote_cluster)_/.test(name),
   );
   assert.deepEqual(Object.fromEntries(shown), {
     'leadership_start_timestamp_seconds{epoch="2",leader="b",reason="start"}': 1,
@@ -152,6 +156,8 @@ test('a leader shows the last changes of the leader, and when it heard each node
     'critical_node_pods{critical_node="n",majority_of="logger",pod_to_delete="b"}': 2,
     'node_heard_timestamp_seconds{collected_node="heard"}': 40,
     'node_heard_timestamp_seconds{collected_node="unheard"}': 0,
+    'remote_cluster_heard_timestamp_seconds{remote_cluster="prod"}': 70,
+    'remote_cluster_heard_timestamp_seconds{remote_cluster="new"}': 0,
   });
 });
 
