@@ -1,6 +1,7 @@
 // How dlog search and dlog logs print a match: as a line for people, as it was written, as a row of JSON, or by the template of --format.
 import { styleText } from 'node:util';
 import type { FoundRecord } from '../client/index.ts';
+import { isRemoteTopic } from '../contract/rbac.ts';
 import type { Level } from '../contract/search.ts';
 import { oneLine, type TextOrBytes } from '../lib/text.ts';
 import {
@@ -73,7 +74,7 @@ export function foundPrinterOf(
     );
     const writers = writerColumn(records.map((record) => writerOf(record, options.namesNamespace)));
     return records.map((record, at) => {
-      const pod = record.source?.pod;
+      const pod = record.source?.pod && clusterPrefixOf(record) + record.source.pod;
       const names = [
         ...(topics[at] ? [styleText('blue', topics[at])] : []),
         ...(writers[at] ? [styleText(pod === undefined ? 'cyan' : colourOf(pod), writers[at])] : []),
@@ -104,11 +105,17 @@ function podColours(): (pod: string) => (typeof POD_COLOURS)[number] {
   };
 }
 
+/** Tells the pods of a remote cluster from local pods with the same names. */
+const clusterPrefixOf = ({ topic = '', source }: FoundRecord): string =>
+  isRemoteTopic(topic) && source?.cluster !== undefined ? `${source.cluster}/` : '';
+
 /** The pod, with its container unless the pod is named after it; or else the service. */
-function writerOf({ source = {}, service }: FoundRecord, namesNamespace: boolean): string {
+function writerOf(record: FoundRecord, namesNamespace: boolean): string {
+  const { source = {}, service } = record;
   const { namespace, workload, pod = workload, container } = source;
   if (pod === undefined) return service ?? '';
-  const named = namesNamespace && namespace !== undefined ? `${namespace}/${pod}` : pod;
+  const named =
+    clusterPrefixOf(record) + (namesNamespace && namespace !== undefined ? `${namespace}/${pod}` : pod);
   return container === undefined || pod.startsWith(container) ? named : `${named} ${container}`;
 }
 

@@ -21,7 +21,7 @@ const time = (description: string) =>
   ({ ...INT64, description: `${description}, in milliseconds since 1970` }) as const;
 
 const NAMES = {
-  cluster: { ...text, description: 'Only if the lines are from several' },
+  cluster: { ...text, description: 'Only if the lines are from several, or the query selects by cluster' },
   namespace: text,
   workload: { ...text, description: 'Or else the pod, or the service' },
 } as const;

@@ -3,7 +3,7 @@ import { hash } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { LogClient } from '../../client/index.ts';
 import { accessOf, Http } from '../../client/internal.ts';
-import { PODS_TOPIC } from '../../contract/rbac.ts';
+import { PODS_TOPIC, REMOTE_TOPICS } from '../../contract/rbac.ts';
 import { TROUBLE_KINDS } from '../../contract/trouble.ts';
 import { messageOf } from '../../errors.ts';
 import type { HostPort } from '../../lib/addresses.ts';
@@ -25,7 +25,7 @@ const ROUND_MS = 30_000;
 const PAUSE_MIN_MS = 10_000;
 const CONNECT_TIMEOUT_MS = 5000;
 /** Unlike other commands, the sender does not ask which topics exist: it must start while the loggers are down, and cover later topics. */
-const DEFAULT_TOPICS = [`${PODS_TOPIC}*`, 'remote-pods.*'];
+const DEFAULT_TOPICS = [`${PODS_TOPIC}*`, REMOTE_TOPICS];
 
 type Context = CommandContext<AlertOptions>;
 

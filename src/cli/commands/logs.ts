@@ -98,7 +98,9 @@ export function addLogsCommand(dlog: Parent): void {
 
 function check({ options, global }: Given<LogsOptions>): string | null {
   if (options.plain && global.json) return 'logs takes --plain or --json, not both';
-  return global.cluster && !global.consul ? "select Kubernetes' cluster with --context" : null;
+  return global.cluster && !global.consul
+    ? "select Kubernetes' cluster with --context, or a remote cluster with --from-cluster"
+    : null;
 }
 
 const queryOf = ({ operands, options, podNamespaces, podSelector }: Invocation<LogsOptions>) =>

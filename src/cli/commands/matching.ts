@@ -1,17 +1,29 @@
 // What dlog search, stats, fields and patterns share: the query, its period, its pods and its topics.
-import { type Command, Option } from '@commander-js/extra-typings';
+import { type Command, InvalidArgumentError, Option } from '@commander-js/extra-typings';
 import { ClientError, type TopicInfo } from '../../client/index.ts';
-import { PODS_TOPIC } from '../../contract/rbac.ts';
+import {
+  CLUSTER_NAME,
+  isRemoteTopic,
+  PODS_TOPIC,
+  REMOTE_TOPICS,
+  remoteTopicOf,
+} from '../../contract/rbac.ts';
 import type { SearchHint } from '../../contract/search.ts';
 import { TOPIC_NAME } from '../../lib/text.ts';
 import { type Behaviour, type CommandContext, deadlineOf, type Given, type Invocation } from '../context.ts';
 import { CliError } from '../failures.ts';
 import { all, listOf, moment, topic, utf8 } from '../option-values.ts';
 import { hasMatch, requireKnownNames } from './older-loggers.ts';
-import { type PodQuery, podQueryOf } from './pod-query.ts';
+import { inClusters, type PodQuery, podQueryOf } from './pod-query.ts';
 import { hintAtTopic } from './topic-hint.ts';
 
 export const topicPattern = (text: string): string => (/^[\w.-]{0,249}\*$/.test(text) ? text : topic(text));
+
+/** As the chart's collector.clusterName. */
+function clusterName(text: string): string {
+  if (/^[\w.:/@-]{1,253}$/.test(text)) return text;
+  throw new InvalidArgumentError('expected the name of a Kubernetes cluster');
+}
 
 export const withMatchOptions = (command: Command) =>
   command
@@ -30,6 +42,11 @@ export const withMatchOptions = (command: Command) =>
       '--topic <name>',
       `topic to search, or a prefix such as 'app-*'; repeatable (default: the default topic, plus the topic ${PODS_TOPIC} if you give a namespace or workload; if each namespace has its own topic, all such topics that you can read)`,
       listOf(topicPattern),
+    )
+    .option(
+      '--from-cluster <name>',
+      'only pod logs from this Kubernetes cluster; repeatable (default: the local cluster if a namespace is selected, otherwise all clusters that you can read)',
+      listOf(clusterName),
     )
     .addOption(new Option('--all-topics', 'search all topics that your token can read').conflicts('topic'));
 
@@ -62,7 +79,7 @@ export const searching = <Options extends MatchOptions>(
   async act(context) {
     const { invocation, terminal } = context;
     const { since, until } = invocation.options;
-    const { query, typed, selectsPods } = queryOf(invocation);
+    const { query, typed, selectsPods } = inClusters(queryOf(invocation), invocation.options.fromCluster);
     const topics = await topicsOf(context, selectsPods);
     const search = { ...context, typed, matches: { query, since, until, topics } };
     try {
@@ -91,9 +108,14 @@ async function topicsOf(
   context: CommandContext<MatchOptions>,
   selectsPods: boolean,
 ): Promise<readonly string[] | undefined> {
-  const { allTopics, topic: named } = context.invocation.options;
+  const { allTopics, topic: named, fromCluster } = context.invocation.options;
   if (allTopics) return ['*'];
   if (named !== undefined) return named.length === 1 && TOPIC_NAME.test(named[0] ?? '') ? undefined : named;
+  if (fromCluster !== undefined)
+    return [
+      ALL_PODS,
+      ...fromCluster.flatMap((one) => (CLUSTER_NAME.test(one) ? `${remoteTopicOf(one)}*` : [])),
+    ];
   const { podNamespaces, behaviour } = context.invocation;
   const [client, signal] = [context.client, deadlineOf(context)];
   if (behaviour.followsKubectl && podNamespaces.length > 0) {
@@ -116,6 +138,8 @@ async function topicsOf(
     // Prefixes, since such a topic comes and goes with its lines.
     return [...shared, ...names.map((name) => `${name}*`)];
   }
+  if (podNamespaces.length === 0 && topics.some(({ name }) => isRemoteTopic(name)))
+    return behaviour.followsKubectl ? [ALL_PODS, REMOTE_TOPICS] : ['*'];
   if (isByNamespace) return [behaviour.followsKubectl ? ALL_PODS : '*'];
   return selectsPods && hasPods ? shared : undefined;
 }

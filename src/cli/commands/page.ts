@@ -61,8 +61,8 @@ export function addPageCommand(dlog: Parent): void {
   );
 }
 
-const narrows = ({ since, until, topic, allTopics }: Options): boolean =>
-  (since ?? until ?? topic ?? allTopics) !== undefined;
+const narrows = ({ since, until, topic, allTopics, fromCluster }: Options): boolean =>
+  (since ?? until ?? topic ?? allTopics ?? fromCluster) !== undefined;
 
 const linkIn = ([first = '']: readonly string[]): URL | null =>
   LINK.test(first) ? URL.parse(first.replace(ESCAPED_AMPERSAND, '&'), `http://${HOST}`) : null;
@@ -78,7 +78,7 @@ export function searchOf({ matches: { query, since, until, topics }, invocation 
   const parts = {
     topic: topics?.join() ?? invocation.client.topic,
     // The sidebar shows a namespace as picked only outside of parentheses.
-    q: query.replace(/\((namespace:="[\w-]+")\)$/, '$1'),
+    q: query.replace(/\(((?:namespace|cluster):="[\w-]+")\)(?=$| AND \(cluster:="[\w-]+"\)$)/g, '$1'),
     // The page's default is the last hour, which may be after `until`.
     since: time(since) ?? (until === undefined ? undefined : 'all'),
     until: time(until),

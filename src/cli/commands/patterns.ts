@@ -16,6 +16,7 @@ import {
   searching,
   withMatchOptions,
 } from './matching.ts';
+import { inClusters } from './pod-query.ts';
 import { cut } from './stats.ts';
 import { nameOf, type PlaceOf, printTrouble, secondOf, workloadsQueryOf } from './trouble.ts';
 
@@ -64,7 +65,9 @@ async function printTroubleFirst(context: SearchContext, placeOf?: PlaceOf): Pro
   const { client, invocation, terminal, typed, matches } = context;
   // In this command deploy/cart may also be text, which a search for trouble refuses.
   const query =
-    typed.text === '' && invocation.operands.length > 0 ? workloadsQueryOf(invocation).query : matches.query;
+    typed.text === '' && invocation.operands.length > 0
+      ? inClusters(workloadsQueryOf(invocation), invocation.options.fromCluster).query
+      : matches.query;
   const found = await client.searchTrouble({ ...requestOf(context), query }).catch((error: unknown) => {
     if (!(error instanceof ClientError)) throw error;
     // The loggers are older, or the query does more than select workloads.

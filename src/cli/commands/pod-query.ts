@@ -75,6 +75,14 @@ function joined(words: readonly string[], filters: readonly string[]): PodQuery 
   };
 }
 
+/** Limits a query to the lines of these Kubernetes clusters, if there are any. */
+export function inClusters(given: PodQuery, clusters: readonly string[] = []): PodQuery {
+  const terms = oneOf('cluster', clusters);
+  if (terms.length === 0) return given;
+  if (!given.selectsPods) return joined([given.query], terms);
+  return { ...given, query: [given.query, ...terms].filter(Boolean).join(' AND ') };
+}
+
 /** The query lies between the workloads at the start and at the end. Beside an operator, such a word is a term. */
 function split(operands: readonly string[], termsOf: (word: string, at: number) => string | null) {
   const terms = operands.map((word, at) =>

@@ -12,7 +12,7 @@ import { localTime } from '../found-text.ts';
 import { jsonLine, line } from '../output.ts';
 import { requestOf } from './counting.ts';
 import { noteHints, type SearchContext, searching, withMatchOptions } from './matching.ts';
-import { kubectlQueryOf, labelTermsOf, oneOf } from './pod-query.ts';
+import { inClusters, kubectlQueryOf, labelTermsOf, oneOf } from './pod-query.ts';
 
 /** Gives the text that ends a row, with which a reader finds its example. */
 export type PlaceOf = (example: SearchPattern['example']) => string;
@@ -62,9 +62,13 @@ export function addTroubleCommand(dlog: Parent): void {
     followsKubectl: true,
     async act(context) {
       if (context.invocation.options.alertmanager === undefined) return await list.act(context);
+      const { invocation } = context;
       // Only the sender loads the metrics library.
       const { sendAlerts } = await import('../alerts/command.ts');
-      await sendAlerts(context, workloadsQueryOf(context.invocation).query);
+      await sendAlerts(
+        context,
+        inClusters(workloadsQueryOf(invocation), invocation.options.fromCluster).query,
+      );
     },
   });
 }

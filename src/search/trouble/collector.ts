@@ -61,7 +61,7 @@ export class TroubleSearch implements Collector {
     this.#output = output;
     this.#timeline = new Timeline(output.period);
     this.#scans = new Scans(partitions, request);
-    this.#workloads = new Workloads(this.#timeline, roomBytes);
+    this.#workloads = new Workloads(this.#timeline, roomBytes, this.#scans.selectsCluster);
     this.#census = new Census(this.#scans, this.#timeline, this.#workloads);
   }
 

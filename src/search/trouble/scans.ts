@@ -50,6 +50,12 @@ function selectsParts(syntax: Syntax): boolean {
   return syntax.kind === 'check' || !WORKLOAD_FIELDS.includes(syntax.field);
 }
 
+function selectsCluster(syntax: Syntax): boolean {
+  if ('operands' in syntax) return syntax.operands.some(selectsCluster);
+  if (syntax.kind === 'not') return selectsCluster(syntax.operand);
+  return syntax.kind !== 'check' && syntax.field === 'cluster';
+}
+
 export class Scans {
   /** Not by their ranges: a walk in the bucket divides its range into new ones. */
   readonly #partitions: ReadonlyMap<PartitionState, WalkParts>;
@@ -73,6 +79,10 @@ export class Scans {
   /** True if the user's query names containers, pods, nodes or labels. */
   get selectsParts(): boolean {
     return selectsParts(this.#selection);
+  }
+
+  get selectsCluster(): boolean {
+    return selectsCluster(this.#selection);
   }
 
   #partitionsOf(wanted: Wanted): WalkParts[] {

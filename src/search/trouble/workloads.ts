@@ -64,11 +64,14 @@ export class Workloads {
   readonly #roomBytes: () => number;
   readonly #byKey = new Map<string, Workload>();
   readonly #clusters = new Set<string | null>();
+  readonly #namesCluster: boolean;
   #sizeBytes = 0;
   /** Some lines were not counted. */
   hasOverflowed = false;
 
-  constructor(timeline: Timeline, roomBytes: () => number) {
+  /** `namesCluster` is for a search that has left other clusters out, whose lines a row's query must not find either. */
+  constructor(timeline: Timeline, roomBytes: () => number, namesCluster = false) {
+    this.#namesCluster = namesCluster;
     this.#timeline = timeline;
     this.#roomBytes = roomBytes;
   }
@@ -124,6 +127,6 @@ export class Workloads {
 
   /** As an answer names it: without the cluster if there is only one. */
   shown(identity: Identity): Identity {
-    return this.#clusters.size > 1 ? identity : { ...identity, cluster: null };
+    return this.#namesCluster || this.#clusters.size > 1 ? identity : { ...identity, cluster: null };
   }
 }

@@ -211,3 +211,44 @@ test('wrong options are usage errors', () => {
   ])
     assert.throws(() => parseArguments(['trouble', ...args], {}), { code: 'usage', message });
 });
+
+test('remote clusters get their own alerts, and a late crash that is over gets none', async (t) => {
+  const { directory, put } = await filesOf(t);
+  const remote = await filesOf(t);
+  const tokenOf = (name: string): string => `token-of-${name}-0123456789`;
+  // As the chart limits the sender's token.
+  await put('read', `${tokenOf('alerts')} topics=pods,pods.*,remote-pods.*`);
+  await put('produce', tokenOf('local'));
+  for (const name of ['prod', 'staging']) await remote.put(name, tokenOf(name));
+  const tokens = await readTokens(directory, null, remote.directory);
+  const { url, store, service } = await startStore(t, {
+    access: { tokens: () => tokens, metricsNeedToken: false },
+  });
+  // Every story claims the cluster east.
+  const storeIn = (name: string, story: PodStory) => {
+    const topic = name === 'local' ? 'pods' : `remote-pods.${name}.{namespace}`;
+    return store(story, { headers: { authorization: `Bearer ${tokenOf(name)}`, 'dlog-topic': topic } });
+  };
+  for (const name of ['prod', 'staging'])
+    await service.topics.create(`remote-pods.${name}`, {
+      settings: { 'budget.bytes': '-1', 'otlp.format': 'line' },
+    });
+  const inProd = crashed('db');
+  await storeIn('prod', inProd);
+  for (const name of ['local', 'staging']) await storeIn(name, crashed('db'));
+  const { flag, posts } = await startReceiver(t);
+  const { rounds } = await startSender(t, ['--url', url, '--token', tokenOf('alerts'), flag]);
+  const nameOf = ({ labels }) => `${labels.cluster}/${labels.workload}`;
+  const firing = () => posts.at(-1).alerts.filter(isFiring).map(nameOf).sort();
+  await rounds();
+  assert.deepEqual(firing(), ['east/db', 'prod/db', 'staging/db']);
+
+  const late = new PodStory('rates', Date.now()).writes(481, 'panic: no rates').exits(480, 1);
+  await storeIn('prod', late);
+  await rounds();
+  await storeIn('prod', late.stops(400));
+  await storeIn('prod', inProd.stops(5));
+  await rounds(ROUNDS.ending + 1);
+  assert.deepEqual(firing(), ['east/db', 'staging/db']);
+  assert.ok(!posts.flatMap(({ alerts }) => alerts.map(nameOf)).includes('prod/rates'));
+});
