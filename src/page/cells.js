@@ -65,16 +65,19 @@ function colourOf(pod) {
 
 /**
  * The pod that wrote a line. Its title has the whole name.
- * @param {NonNullable<Row['source']>} source @param {{ hasNamespace?: boolean, hasContainer?: boolean }} [shown]
+ * @param {NonNullable<Row['source']>} source @param {{ hasCluster?: boolean, hasNamespace?: boolean, hasContainer?: boolean }} [shown]
  */
-export function podOf({ namespace, workload, pod = '', container }, { hasNamespace, hasContainer } = {}) {
+export function podOf(source, { hasCluster, hasNamespace, hasContainer } = {}) {
+  const { namespace, workload, pod = '', container } = source;
+  const cluster = hasCluster ? source.cluster : undefined;
   const short = shortPod({ pod, workload });
   const [start, end] = short[1] === '' ? splitEnd(pod) : short;
-  const title = inOrder([namespace, pod, container].filter(Boolean).join(' / '));
+  const title = inOrder([cluster, namespace, pod, container].filter(Boolean).join(' / '));
   const quiet = (/** @type {string} */ text) => element('span', { className: 'quiet' }, inOrder(text));
   return element(
     'bdi',
-    { className: `pod ${colourOf(`${namespace}/${pod}`)}`, title },
+    { className: `pod ${colourOf(`${cluster ?? ''}${namespace}/${pod}`)}`, title },
+    cluster ? quiet(`${cluster}/`) : '',
     hasNamespace && namespace ? quiet(`${namespace}/`) : '',
     element('span', {}, inOrder(start)),
     inOrder(end),

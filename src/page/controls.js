@@ -1,4 +1,6 @@
 // The controls around the matches: topics, query and time, what is wrong with a query, the tabs, and the way to a record by its offset.
+
+import { ALL_CLUSTERS, hasRemoteTopics } from './clusters.js';
 import { remember } from './completion.js';
 import { byId, element, fill, onClick, onSubmit, say } from './dom.js';
 import { groupNamesIn, withPicksLast } from './filters.js';
@@ -60,7 +62,9 @@ export function offerTopics(all, chosen, named) {
   chosenNames = chosen.map(({ name }) => name);
   const several = named.split(',').length;
   const groups = new Map([['*', 'All topics']]);
-  if (hasNamespaceTopics(all)) groups.set(ALL_PODS, 'All pods');
+  const hasRemote = hasRemoteTopics(all);
+  if (hasRemote) groups.set(ALL_CLUSTERS, 'All pods');
+  if (hasNamespaceTopics(all)) groups.set(ALL_PODS, hasRemote ? 'Local pods' : 'All pods');
   const text = groups.get(named) ?? (several > 2 ? `${several} topics` : named.replace(',', ', '));
   say(byId('log-topic-names'), text);
   const [first, ...others] = all.map(({ name }) => name);

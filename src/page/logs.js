@@ -1,5 +1,6 @@
 // The Logs view: runs the search that the page's address describes, and gives its answers to the parts that show them.
 import { loggerNow, Refused } from './api.js';
+import { ALL_CLUSTERS, hasRemoteTopics, isAllPods, noteClusters } from './clusters.js';
 import { completeIn, makeCompletion } from './completion.js';
 import { makeContext, showContext } from './context.js';
 import { makeControls, offerTopics, showControls, showHints, showLayout, showMistake } from './controls.js';
@@ -108,12 +109,13 @@ export function logsSee(present) {
   const [formerIds, isFirst] = [ids(), topics.length === 0];
   topics = present;
   if (topics.length === 0) state('There are no logs yet that you may read');
-  if (isFirst && hasNamespaceTopics(topics)) landOn(ALL_PODS);
+  if (isFirst && hasRemoteTopics(topics)) landOn(ALL_CLUSTERS);
+  else if (isFirst && hasNamespaceTopics(topics)) landOn(ALL_PODS);
   else if (isFirst && topics.some(({ name }) => name === PODS_TOPIC)) landOn(PODS_TOPIC);
   offerTopics(topics, chosenTopics(), named().topic);
   // Namespaces come and go all the time, which must not replace the rows that somebody reads, or restart a long search.
   // A live search finds new topics itself.
-  const keepsRows = named().topic === ALL_PODS && (rowCount() > 0 || (search === shown && search?.hasMore));
+  const keepsRows = isAllPods(named().topic) && (rowCount() > 0 || (search === shown && search?.hasMore));
   if (isFirst || (ids() !== formerIds && !keepsRows)) searchAgain();
 }
 
@@ -133,6 +135,7 @@ export async function searchAgain() {
   // A pick shows at once, before its counts arrive.
   showSources();
   if (topics.length === 0) return clearTrouble();
+  noteClusters(chosenTopics());
   expectTrouble(named());
   offerTopics(topics, chosenTopics(), named().topic);
   completeIn(named());

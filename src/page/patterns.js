@@ -1,6 +1,7 @@
 // The matches grouped by their message, below the changes that the loggers have found.
 import { messageOf } from './api.js';
 import { podOf, shortenedLine } from './cells.js';
+import { hasSeveralClusters } from './clusters.js';
 import { shortfallNote, shortfallOf } from './coverage.js';
 import { byId, element, fill, say, svgElement } from './dom.js';
 import { withTerm } from './filters.js';
@@ -172,7 +173,7 @@ function exampleOf({ topic, partition, offset, line, source }) {
   return element(
     'a',
     { className: 'example', href, title: 'Show the lines around this example' },
-    source?.pod === undefined ? '' : podOf(source),
+    source?.pod === undefined ? '' : podOf(source, { hasCluster: hasSeveralClusters() }),
     element('bdi', {}, ...shortenedLine(withoutColours(line).split('\n', 1).join() || '(empty)')),
   );
 }

@@ -1,5 +1,6 @@
 // A record in a table, of the matches or of a context: its time, level and source, and what the program wrote.
 import { marked, podOf, shortened } from './cells.js';
+import { hasSeveralClusters, isAllPods } from './clusters.js';
 import { detailsOf } from './details.js';
 import { element } from './dom.js';
 import { count, exactMoment, momentMs } from './format.js';
@@ -9,7 +10,6 @@ import { currentView, toggledColumn, viewButton } from './navigation.js';
 import { failedStatusOf } from './requests.js';
 import { cutsOfIds, cutsOfMessage } from './shortening.js';
 import { foldFrames } from './trace.js';
-import { ALL_PODS } from './view.js';
 
 /** @import { Row } from './search.js' */
 /**
@@ -17,6 +17,7 @@ import { ALL_PODS } from './view.js';
  * @property {boolean} hasTopic
  * @property {boolean} hasLevel
  * @property {'Pod' | 'Service' | 'Source' | null} source The head of that column, or null without one.
+ * @property {boolean} hasCluster
  * @property {boolean} hasNamespace Whether equal names occur in several namespaces. Rows then name the namespace.
  * @property {string[]} sharedPods Those with lines of several containers. Their rows name the container.
  * @property {readonly string[]} columns
@@ -38,9 +39,10 @@ export function layoutOf(rows) {
       .filter(([, all]) => new Set(all.map((source) => source[part])).size > 1)
       .map(([value]) => value);
   return {
-    hasTopic: topic !== ALL_PODS && /[,*]/.test(topic),
+    hasTopic: !isAllPods(topic) && /[,*]/.test(topic),
     hasLevel: rows.some((row) => (row.level ?? failedStatusOf(row)) !== undefined),
     source: sources.length > 0 ? (hasService ? 'Source' : 'Pod') : hasService ? 'Service' : null,
+    hasCluster: hasSeveralClusters() || new Set(sources.flatMap(({ cluster }) => cluster ?? [])).size > 1,
     hasNamespace: ambiguous('workload', 'namespace').length > 0,
     sharedPods: ambiguous('pod', 'container').sort(),
     columns,
@@ -83,9 +85,9 @@ const fieldValueOf = (text, highlights = []) =>
   shortened({ text, highlights }, cutsOfIds({ text, highlights }), VALUE_CHARACTERS);
 
 /** @param {Row} row @param {Layout} layout */
-function sourceOf({ source, service = '', fields }, { hasNamespace, sharedPods }) {
+function sourceOf({ source, service = '', fields }, { hasCluster, hasNamespace, sharedPods }) {
   if (source?.pod !== undefined)
-    return podOf(source, { hasNamespace, hasContainer: sharedPods.includes(source.pod) });
+    return podOf(source, { hasCluster, hasNamespace, hasContainer: sharedPods.includes(source.pod) });
   const found = fields?.find(({ value, highlights }) => value === service && highlights)?.highlights;
   return element('bdi', { title: service }, ...marked(service, found, VALUE_CHARACTERS));
 }

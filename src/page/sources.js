@@ -1,6 +1,7 @@
-// Picks namespaces, workloads and pods. A list's picks are one term of the query. Each list ignores the picks at and below its own level, so
+// Picks clusters, namespaces, workloads and pods. A list's picks are one term of the query. Each list ignores the picks at and below its own level, so
 // that its other values stay in sight, and each count is the number of matches that a click gives.
 import { counted } from './cells.js';
+import { hasSeveralClusters } from './clusters.js';
 import { byId, element, fill } from './dom.js';
 import { requiredIn, withoutFilters, withPicks } from './filters.js';
 import { count } from './format.js';
@@ -13,7 +14,7 @@ import { TIMEOUT_MAX_MS, wholeSummaryOf } from './search.js';
 /** @import { View } from './view.js' */
 
 /** From the widest to the narrowest. */
-const PICKED = ['namespace', 'workload', 'pod'];
+const PICKED = ['cluster', 'namespace', 'workload', 'pod'];
 /** The limit of the API. */
 const VALUES_MAX = 1000;
 /** In a low window, longer lists would push the lines' own fields out of sight. */
@@ -41,6 +42,7 @@ export async function loadSources(view, loading) {
   /** @type {Map<string, SearchValues>} */
   const found = new Map();
   for (const field of PICKED) {
+    if (field === 'cluster' && !hasSeveralClusters()) continue;
     const q = widened(view.q, field);
     // Lines without a namespace have no workload.
     if (field === 'workload' && q === view.q && found.get('namespace')?.values.length === 0) continue;
