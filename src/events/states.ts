@@ -41,6 +41,13 @@ const lastRestartMsOf = ({ status }: V1Pod): number =>
     ),
   );
 
+/** When the pod's latest run ended, if that is long ago, as it is after an outage of the loggers. Otherwise `nowMs`. */
+function crashTimeOf({ status }: V1Pod, nowMs: number): number {
+  const ends = (status?.containerStatuses ?? []).flatMap(({ state, lastState }) => [state, lastState]);
+  const endMs = Math.max(0, ...ends.map((one) => new Date(one?.terminated?.finishedAt ?? 0).getTime()));
+  return endMs > 0 && endMs < nowMs - RESTART_MS ? endMs : nowMs;
+}
+
 function isDue({ status, recorded, seenMs = 0, isWarned }: Tracked, nowMs: number): boolean {
   if (!status || nowMs - seenMs < SETTLING_MS) return false;
   const { state, sinceMs, dueMs } = status;
@@ -97,7 +104,8 @@ export class PodStates {
     const isNewlyFailed = object.status?.phase === 'Failed' && tracked.crashMs === undefined;
     if (hasFailed || (status?.state !== 'deleted' && (hasRestarted || isNewlyFailed))) {
       tracked.crashMs = nowMs;
-      if (!isStuck(tracked.recorded?.state)) tracked.recorded = { state: 'crashed', atMs: nowMs };
+      if (!isStuck(tracked.recorded?.state))
+        tracked.recorded = { state: 'crashed', atMs: crashTimeOf(object, nowMs) };
     }
     this.#keep(tracked);
   }

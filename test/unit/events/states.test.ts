@@ -47,6 +47,10 @@ const STORIES: Record<string, [steps: object, lines: string[]]> = {
     { 0: pending({ nodeName: '' }), 9: creating, 50: web(RUNNING), 110: ready(110), 500: deleted },
     [],
   ],
+  'is seen only after an outage, long after it crashed and recovered': [
+    { 600: crashed(ready(5, { restartCount: 1, lastState: ended('a', 1) })) },
+    ['603 ready'],
+  ],
   'is unready for a moment': [{ 0: ready(0), 500: web(RUNNING, { since: 500 }), 520: ready(520) }, []],
   'waits for the delay of its probe': [
     {
