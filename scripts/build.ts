@@ -24,6 +24,7 @@ const { metafile } = await build({
     'src/producer/main.ts',
     'src/secrets/main.ts',
     'src/events/main.ts',
+    'src/relay/main.ts',
     'src/cli/main.ts',
     'src/stack/main.ts',
     'src/peers/heartbeat-thread.ts',

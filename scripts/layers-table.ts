@@ -9,6 +9,7 @@ const JOBS: Readonly<Record<string, string>> = {
   producer: 'the program that sends numbered messages',
   secrets: "the chart's Job that generates Secrets",
   events: 'the program that watches Kubernetes Events and pod states',
+  relay: "the program that passes a remote cluster's requests to the central install",
   api: 'the HTTP API, including OTLP and the Loki API',
   kafka: 'the Kafka protocol',
   export: 'the export to a Parquet table',

@@ -37,6 +37,8 @@ containerSecurityContext:
     drop: [ALL]
 
 logger:
+  # Run the loggers. values-remote.yaml turns this off, for a cluster that sends its logs to the install in another cluster.
+  enabled: true
   # Number of loggers (server pods). Use an odd number, because four loggers tolerate no more failures than three. Set null to manage the number with `kubectl scale`, an autoscaler or a GitOps tool; upgrades then leave it unchanged.
   replicas: 3
   # Maximum number of loggers that you can scale to. The chart's Role allows the loggers to label only this many pods.
@@ -301,6 +303,8 @@ collector:
   excludeNamespaces: []
   # Name of this Kubernetes cluster, which is added to each log line as the label cluster. Empty: no cluster label.
   clusterName: ""
+  # In a remote cluster, the URL of the central install, such as https://logs.example.com (see docs/how-to/several-clusters.md). Requires values-remote.yaml. Empty: send to the loggers of this release.
+  endpoint: ""
   # Join a stack trace from Java, Python, Go, Node.js or .NET with the preceding log line. The collector then holds the newest line of each pod in memory for a second, unless the line is JSON.
   multiline: false
   # Pods whose lines are never joined, as NAMESPACE/POD. An asterisk matches any characters, as in shop/web-*.
@@ -328,7 +332,7 @@ collector:
     # Key of the token in the Secret.
     key: token
   caSecret:
-    # Name of a Secret in the collector's namespace that contains the CA certificate for api.tls. Empty: use api.tls.secretName.
+    # Name of a Secret in the collector's namespace that contains the CA certificate for api.tls, or for collector.endpoint. Empty: use api.tls.secretName, or trust the public CAs for collector.endpoint.
     name: ""
     # Key of the certificate in the Secret.
     key: ca.crt
@@ -602,5 +606,8 @@ rollout:
 # Additional Kubernetes objects to create with the release. They are rendered as Helm templates, so you can use {{ .Release.Name }}, for example.
 extraObjects: []
 
+# Other Kubernetes clusters that send their pod logs to this install, by name, such as {prod: {budgetBytes: 512Mi}} (see docs/how-to/several-clusters.md). budgetBytes is the size limit of the cluster's logs, and is required unless you use a bucket. tokenSecret (name and key) is an existing Secret with the cluster's tokens, one per line; secrets.generate creates one if you omit it. With sameNamespaces: true, users who may read the logs of a local namespace may also read the namespace with that name in this cluster.
+remoteClusters: {}
+
 # Do not change this value. After `helm upgrade --reuse-values`, a newer chart uses it to determine which of its default values are missing.
-valuesRevision: 16
+valuesRevision: 17

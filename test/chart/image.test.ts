@@ -56,7 +56,7 @@ describe('the image', () => {
     assert.match(stage('product'), /^COPY --from=build \/usr\/local\/bin\/dlog \/usr\/local\/bin\/dlog$/m);
     assert.ok(stage('dev').includes(shim('/usr/bin/env -S node --max-heap-size=32')));
     const [, programs = ''] = /for program in (.*); do/.exec(stage('dev')) ?? [];
-    assert.deepEqual(programs.split(' '), ['logger', 'producer', 'secrets', 'events', 'cli']);
+    assert.deepEqual(programs.split(' '), ['logger', 'producer', 'secrets', 'events', 'relay', 'cli']);
   });
 
   it('gets all files that it copies through .dockerignore', async () => {

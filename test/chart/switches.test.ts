@@ -32,6 +32,9 @@ async function contexts(): Promise<Readonly<Record<Context, Values>>> {
         caSecret: { name: 'ca' },
       },
     }),
+    remote: merged(parse(await readFile(`${chartDirectory}/values-remote.yaml`, 'utf8')), {
+      collector: { endpoint: 'https://logs.test', clusterName: 'prod', tokenSecret: { name: 'token' } },
+    }),
     external: {
       consul: {
         enabled: false,
@@ -88,7 +91,8 @@ describe('the values of the chart, one by one', async () => {
     it(`${path}: ${JSON.stringify(value)}`, async () => {
       const before = bases.get(within) ?? new Map<string, string>();
       const after = await objects(merged(merged(known[within], along), nested(path, value)));
-      const expected = changes === 'all' ? before.keys() : changes;
+      const general = { all: [...before.keys()], replaced: [...before.keys(), ...after.keys()] };
+      const expected = typeof changes === 'string' ? general[changes] : changes;
       assert.deepEqual(changed(before, after), [...expected].sort());
       if (line === null) return;
       const lines = added(before, after);

@@ -13,16 +13,17 @@ export interface Switch {
    * something.
    */
   readonly line: string | RegExp | null;
-  /** Objects that are created, removed or changed. */
-  readonly changes: readonly string[] | 'all';
+  /** Objects that are created, removed or changed. `replaced` means that no object remains. */
+  readonly changes: readonly string[] | 'all' | 'replaced';
 }
 
 /**
  * The chart's defaults; values-secure.yaml with monitoring; an external Consul; Kafka's clients, also from
- * outside; an Ingress and an HTTPRoute; the secure one with the collector and data sources; and the secure
- * one with the alert sender.
+ * outside; an Ingress and an HTTPRoute; the secure one with the collector and data sources; the secure
+ * one with the alert sender; and values-remote.yaml.
  */
-export type Context = 'plain' | 'secure' | 'external' | 'kafka' | 'routed' | 'collected' | 'alerting';
+export type Context =
+  'plain' | 'secure' | 'external' | 'kafka' | 'routed' | 'collected' | 'alerting' | 'remote';
 
 const LOGGERS = 'StatefulSet/';
 const SETTINGS = 'ConfigMap/';
@@ -959,6 +960,34 @@ export const SWITCHES: Readonly<Record<string, Switch>> = {
     within: 'collected',
     line: 'source: logs',
     changes: [DATASOURCE],
+  },
+  'logger.enabled': {
+    value: false,
+    along: {
+      consul: { enabled: false },
+      producer: { enabled: false },
+      collector: {
+        enabled: true,
+        topicPerNamespace: true,
+        endpoint: 'https://logs.test',
+        clusterName: 'prod',
+        tokenSecret: { name: 'token' },
+      },
+    },
+    line: '- name: relay',
+    changes: 'replaced',
+  },
+  'collector.endpoint': {
+    value: 'https://other.test/logs',
+    within: 'remote',
+    line: 'args: ["4319", "https://other.test/logs"]',
+    changes: [COLLECTOR, 'Deployment/-events'],
+  },
+  remoteClusters: {
+    value: { prod: { budgetBytes: '1Gi', tokenSecret: { name: 'prod-token' } } },
+    within: 'secure',
+    line: 'DLOG_REMOTE_TOKENS_DIR: /secrets/remote-tokens',
+    changes: [LOGGERS, SETTINGS, TOPICS],
   },
   fullnameOverride: { value: 'audit', line: 'name: audit', changes: 'all' },
   extraObjects: {

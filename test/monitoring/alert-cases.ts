@@ -233,9 +233,15 @@ const behind = about('CollectorBehind');
 const senderDown = about('AlertSenderDown');
 const cannotSearch = about('AlertSenderCannotSearch');
 const cannotDeliver = about('AlertSenderCannotDeliver');
+const remoteSilent = about('RemoteClusterSilent');
 const missing = about('ScrapeMissing');
 
 const isLeader = (pod: string): string => name('is_leader', pod);
+const heard = (pod: string): string =>
+  name('remote_cluster_heard_timestamp_seconds', pod, ',remote_cluster="prod"');
+/** A timestamp that follows the clock until the last `minutes`, and then continues with these samples. */
+const currentUntil = (minutes: number, rest: string): string =>
+  `0+15x${STEPS - minutes * STEPS_PER_MINUTE} ${rest}`;
 const shopRate = (pod = LEADER): string => name('topic_records_per_second', pod, ',topic="pods.shop"');
 const room = (pod: string): string => name('log_disk_free_bytes', pod);
 const backupAge = (seconds: number): SeriesSet => ({
@@ -449,6 +455,21 @@ export const CASES: readonly AlertCase[] = [
   cannotSearch(0, 'for two rounds', { [searching]: since(1, 0, 1) }),
   cannotDeliver(1, 'to one of two replicas for 5 minutes', { [delivering('b')]: since(5, 0, 1) }),
   cannotDeliver(0, 'while a replica restarts', { [delivering('b')]: since(2, 0, 1) }),
+  remoteSilent(1, 'a cluster has stopped sending', {
+    [heard(LEADER)]: currentUntil(8, `${60 * (END_MINUTES - 8)}+0x32`),
+  }),
+  remoteSilent(1, 'a cluster has never sent', { [heard(LEADER)]: appeared(6, 0) }),
+  remoteSilent(1, 'a silent cluster stays silent across a failover', {
+    [heard(LEADER)]: gone(1, 60),
+    [heard('logger-1')]: appeared(0.5, 0),
+  }),
+  remoteSilent(0, 'a new leader has not heard a cluster yet', {
+    [heard(LEADER)]: currentUntil(1, 'stale'),
+    [heard('logger-1')]: appeared(1, 0),
+  }),
+  remoteSilent(0, 'a cluster was declared a moment ago', { [heard(LEADER)]: appeared(4, 0) }),
+  remoteSilent(0, 'a cluster was removed', { [heard(LEADER)]: currentUntil(8, 'stale') }),
+
   missing(1, 'one logger has not answered for 2 minutes', { [up(second)]: since(2, 0, 1) }),
   missing(1, 'a Consul server has not answered for 2 minutes', { [server('up', 2)]: since(2, 0, 1) }),
   missing(1, 'one logger is not among the targets any more', { [up(second)]: gone(3, 1) }),

@@ -147,25 +147,28 @@ export function assertAsPrinted(counts: LineCounts, wasCollectorKilled: boolean,
 export class Lines {
   readonly #stack: Stack;
   readonly #namespace: Namespace;
+  /** The topic whose name those of the namespaces begin with. */
+  readonly #parent: string;
   readonly #tally = new Tally();
   readonly #printed = new Map<string, number>();
   #offset = 0;
 
-  private constructor(stack: Stack, namespace: Namespace) {
+  private constructor(stack: Stack, namespace: Namespace, parent: string) {
+    this.#parent = parent;
     this.#stack = stack;
     this.#namespace = namespace;
   }
 
-  static async start(stack: Stack, cleanup: AsyncDisposableStack): Promise<Lines> {
+  static async start(stack: Stack, cleanup: AsyncDisposableStack, parent = 'pods'): Promise<Lines> {
     const namespace = cleanup.use(await Namespace.create('lines'));
     await namespace.apply(WRITERS);
     await namespace.kubectl(['rollout', 'status', 'daemonset/writer', '--timeout=3m']);
-    return new Lines(stack, namespace);
+    return new Lines(stack, namespace, parent);
   }
 
   /** The same lines, for a check from the first one on. */
   fromStart(): Lines {
-    return new Lines(this.#stack, this.#namespace);
+    return new Lines(this.#stack, this.#namespace, this.#parent);
   }
 
   /**
@@ -230,7 +233,7 @@ export class Lines {
 
   async #read(logger: string): Promise<void> {
     for (let isFull = true; isFull; ) {
-      const path = `/api/v1/topics/pods.${this.#namespace.name}/log?offset=${this.#offset}&limit=${PAGE_RECORDS}`;
+      const path = `/api/v1/topics/${this.#parent}.${this.#namespace.name}/log?offset=${this.#offset}&limit=${PAGE_RECORDS}`;
       const rows = (await this.#stack.ask(logger, path)).split('\n').filter(Boolean);
       for (const row of rows) {
         const { offset, value } = JSON.parse(row);

@@ -512,6 +512,21 @@ groups:
             This Alertmanager receives no alerts about broken workloads. Those that it has resolve after an hour, even if their problems continue.
           runbook_url: <runbooks>/alert-sender.md
 
+      - alert: DistributedLoggerRemoteClusterSilent
+        # Each collector sends a heartbeat every minute. The range bridges a failover, after which the new leader has heard nothing yet.
+        expr: |-
+          time() - max by (namespace, logger_cluster, remote_cluster) (
+            max_over_time(distributed_logger_remote_cluster_heard_timestamp_seconds{<loggers>}[3m])
+          ) > 150
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: No logs arrive from the cluster {{ $labels.remote_cluster }}
+          description: >-
+            Its lines wait on its nodes until the queues are full. Searches and alerts do not show what happens there.
+          runbook_url: <runbooks>/remote-cluster-silent.md
+
       - alert: DistributedLoggerScrapeMissing
         expr: |-
           up{<loggers>} == 0

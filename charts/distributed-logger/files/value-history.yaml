@@ -383,3 +383,8 @@
   networkPolicy:
     alertmanagerPorts:
       - 9093
+- logger:
+    enabled: true
+  collector:
+    endpoint: ""
+  remoteClusters: {}

@@ -1,7 +1,8 @@
 {{/*
 `helm upgrade --reuse-values` renders this chart with the defaults of the chart that was installed first, which lack the values that were
 added since. This gives those values their defaults. Other missing values stay missing: the user has unset them with null. Every
-template begins with it, because Helm promises no order among them. It also fills in the names of generated Secrets.
+template begins with it, because Helm promises no order among them. It also fills in the names of generated Secrets, and the
+topic of a remote cluster.
 */}}
 {{- define "distributed-logger.addDefaults" -}}
 {{- if not .defaultsAdded -}}
@@ -10,6 +11,7 @@ template begins with it, because Helm promises no order among them. It also fill
 {{- range $index, $added := .Files.Get "files/value-history.yaml" | fromYamlArray -}}
 {{- if ge $index $revision }}{{ include "distributed-logger.addMissing" (list $.Values $added) }}{{ end -}}
 {{- end -}}
+{{- if not .Values.logger.enabled }}{{ include "distributed-logger.planSender" . }}{{ end -}}
 {{- if .Values.secrets.generate }}{{ include "distributed-logger.planSecrets" . }}{{ end -}}
 {{- end -}}
 {{- end -}}

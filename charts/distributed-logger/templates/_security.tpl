@@ -44,7 +44,7 @@ alone, as *.name-headless, is no name to Node. */}}
 {{ include "distributed-logger.apiScheme" . }}://{{ include "distributed-logger.apiHost" (list . (include "distributed-logger.fullname" .)) }}:8080
 {{- end -}}
 
-{{/* Errors for settings that contradict each other, with advice. Rendered with the loggers, which every release has. */}}
+{{/* Errors for settings that contradict each other, with advice. Rendered with the loggers. */}}
 {{- define "distributed-logger.validate" -}}
 {{- $values := .Values -}}
 {{- $fullname := include "distributed-logger.fullname" . -}}
@@ -73,6 +73,7 @@ alone, as *.name-headless, is no name to Node. */}}
 {{- fail "logger.apiUrl is the address to which clients are sent, so it must name a host, not all addresses" -}}
 {{- end -}}
 {{- include "distributed-logger.checkSizes" . -}}
+{{- include "distributed-logger.checkRemoteClusters" . -}}
 {{- if and $values.api.tokens.secretName $values.producer.enabled (not $values.api.tokens.clientSecret.name) -}}
 {{- fail "api.tokens.clientSecret.name must be set: the producer needs a token" -}}
 {{- end -}}

@@ -412,6 +412,18 @@ groups:
         for: 5m
         labels:
           severity: warning
+      - alert: DistributedLoggerRemoteClusterSilent
+        annotations:
+          description: Its lines wait on its nodes until the queues are full. Searches and alerts do not show what happens there.
+          runbook_url: docs/how-to/runbooks/remote-cluster-silent.md
+          summary: No logs arrive from the cluster {{ $labels.remote_cluster }}
+        expr: |-
+          time() - max by (namespace, logger_cluster, remote_cluster) (
+            max_over_time(distributed_logger_remote_cluster_heard_timestamp_seconds{job="distributed-logger",logger_cluster="distributed-logger"}[3m])
+          ) > 150
+        for: 5m
+        labels:
+          severity: warning
       - alert: DistributedLoggerScrapeMissing
         annotations:
           description: One does not answer, or is not among the targets{{ with $labels.pod }} ({{ . }}){{ end }}. The other alerts do not cover it.

@@ -92,7 +92,7 @@ exporters:
   {{- range $topics }}
   {{- $isPerNamespace := include "distributed-logger.isPerNamespace" (list $ .) }}
   otlp_http/{{ . }}:
-    endpoint: {{ include "distributed-logger.apiScheme" $ }}://{{ include "distributed-logger.leaderServiceName" $ }}.{{ $.Release.Namespace }}.svc:{{ $.Values.leaderService.port }}
+    endpoint: {{ include "distributed-logger.collectorEndpoint" $ }}
     headers:
       Dlog-Topic: "{{ . }}{{ if $isPerNamespace }}.{namespace}{{ end }}"
       # The collector may start before its topic exists or its token is known.

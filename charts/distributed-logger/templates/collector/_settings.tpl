@@ -87,7 +87,7 @@ The size of a segment on a small volume with that budget; else empty. Two segmen
 default of 128 MiB such a volume would be full before the budget is.
 */}}
 {{- define "distributed-logger.budgetSegmentBytes" -}}
-{{- if and .Values.collector.enabled .Values.collector.topicPerNamespace (include "distributed-logger.collectorTopicSettings" . | fromJson) -}}
+{{- if and (or .Values.remoteClusters (and .Values.collector.enabled .Values.collector.topicPerNamespace)) (include "distributed-logger.collectorTopicSettings" . | fromJson) -}}
 {{- $bytes := divf (include "distributed-logger.bytes" .Values.logger.persistence.size) 64 | int64 -}}
 {{- if lt $bytes 134217728 }}{{ max $bytes 1048576 }}{{ end -}}
 {{- end -}}
@@ -104,7 +104,11 @@ default of 128 MiB such a volume would be full before the budget is.
 {{- $collector := .Values.collector -}}
 {{- $isBeside := eq (include "distributed-logger.collectorNamespace" .) .Release.Namespace -}}
 {{- $secrets := dict -}}
-{{- with .Values.api.tls.secretName -}}
+{{- if not .Values.logger.enabled -}}
+{{- $_ := set $secrets "token" $collector.tokenSecret -}}
+{{- if $collector.caSecret.name }}{{ $_ := set $secrets "endpoint-ca" $collector.caSecret }}{{ end -}}
+{{- end -}}
+{{- with and .Values.logger.enabled .Values.api.tls.secretName -}}
 {{- if not (or $collector.caSecret.name $isBeside) -}}
 {{- fail "collector.caSecret.name must be set: in its own namespace the collector cannot read the Secret of api.tls" -}}
 {{- end -}}

@@ -29,6 +29,7 @@ subjects:
   - kind: ServiceAccount
     name: {{ $account }}
     namespace: {{ include "distributed-logger.collectorNamespace" . | quote }}
+{{- if .Values.logger.enabled }}
 {{- $nodes := printf "%s:%s-nodes" .Release.Namespace (include "distributed-logger.fullname" .) }}
 ---
 # The leader warns of nodes whose lines do not arrive.
@@ -42,4 +43,5 @@ rules:
     verbs: [list]
 ---
 {{ include "distributed-logger.clusterRoleBinding" (list . $nodes $nodes (include "distributed-logger.loggerServiceAccountName" .)) }}
+{{- end }}
 {{- end }}

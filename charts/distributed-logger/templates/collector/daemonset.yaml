@@ -75,6 +75,9 @@ spec:
             {{- range $volume, $_ := $secrets }}
             {{- include "distributed-logger.secretMount" $volume | nindent 12 }}
             {{- end }}
+        {{- if not .Values.logger.enabled }}
+        {{- include "distributed-logger.relayContainer" . | nindent 8 }}
+        {{- end }}
       volumes:
         - name: config
           configMap:

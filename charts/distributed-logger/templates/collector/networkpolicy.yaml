@@ -18,10 +18,14 @@ spec:
   {{- end }}
   egress:
     {{- include "distributed-logger.egressToDns" . | nindent 4 }}
+    {{- if .Values.logger.enabled }}
     - to:
         {{- include "distributed-logger.peerIn" (list . "logger" .Release.Namespace) | nindent 8 }}
       ports:
         - port: 8080
+    {{- else }}
+    {{- include "distributed-logger.egressToEndpoint" . | nindent 4 }}
+    {{- end }}
     # The Kubernetes API, for the pods' labels.
     {{- include "distributed-logger.egressToKubernetes" . | nindent 4 }}
 {{- end }}

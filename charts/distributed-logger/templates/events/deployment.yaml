@@ -94,6 +94,9 @@ spec:
             {{- toYaml $collector.resources | nindent 12 }}
           securityContext:
             {{- toYaml (.Values.containerSecurityContext | default dict) | nindent 12 }}
+        {{- if not .Values.logger.enabled }}
+        {{- include "distributed-logger.relayContainer" . | nindent 8 }}
+        {{- end }}
       volumes:
         - name: config
           configMap:

@@ -59,6 +59,12 @@ DLOG_CA_FILE: /secrets/api-tls/ca.crt
 {{- with .Values.api.tokens.secretName }}
 DLOG_API_TOKENS_DIR: /secrets/api-tokens
 {{- end }}
+{{- if .Values.remoteClusters }}
+DLOG_REMOTE_TOKENS_DIR: /secrets/remote-tokens
+{{- end }}
+{{- with include "distributed-logger.sameNamespaces" . }}
+DLOG_SAME_NAMESPACES: {{ quote . }}
+{{- end }}
 {{- if .Values.api.tokens.forMetrics }}
 DLOG_METRICS_NEED_TOKEN: "true"
 {{- end }}

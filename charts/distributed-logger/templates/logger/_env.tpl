@@ -58,6 +58,9 @@ $(DLOG_POD_NAME).{{ include "distributed-logger.fullname" . }}-headless.$(DLOG_P
 {{- else if .Values.api.tokens.secretName }}
 {{ include "distributed-logger.secretVolume" (list "api-tokens" .Values.api.tokens.secretName list) }}
 {{- end }}
+{{- if .Values.remoteClusters }}
+{{ include "distributed-logger.remoteTokensVolume" . }}
+{{- end }}
 {{- with .Values.peers.tls.secretName }}
 {{ include "distributed-logger.secretVolume" (list "peer-tls" . list) }}
 {{- end }}

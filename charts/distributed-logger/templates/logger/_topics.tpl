@@ -1,6 +1,6 @@
-{{/* The declared topics as JSON: the user's, and the collector's and the audit's with their retention unless the user has set it. */}}
+{{/* The declared topics as JSON: the user's, and the collectors' and the audit's with their retention unless the user has set it. */}}
 {{- define "distributed-logger.topics" -}}
-{{- $collected := dict -}}
+{{- $collected := include "distributed-logger.remoteTopics" . | fromJson -}}
 {{- if .Values.collector.enabled -}}
 {{- range include "distributed-logger.collectorTopics" . | fromJsonArray -}}
 {{- $_ := set $collected . (include "distributed-logger.collectorTopicSettings" $ | fromJson) -}}

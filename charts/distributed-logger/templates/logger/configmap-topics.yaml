@@ -1,4 +1,5 @@
 {{- include "distributed-logger.addDefaults" . -}}
+{{- if .Values.logger.enabled -}}
 {{- include "distributed-logger.checkTopics" . -}}
 # A file, and no part of the pods' checksum: the leader applies a change without a restart.
 apiVersion: v1
@@ -10,3 +11,4 @@ metadata:
     {{- include "distributed-logger.labels" (list . "logger") | nindent 4 }}
 data:
   topics.json: {{ include "distributed-logger.topics" . | quote }}
+{{- end }}

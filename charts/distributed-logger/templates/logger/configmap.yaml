@@ -1,4 +1,5 @@
 {{- include "distributed-logger.addDefaults" . -}}
+{{- if .Values.logger.enabled -}}
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -9,3 +10,4 @@ metadata:
 data:
   {{- include "distributed-logger.loggerConfig" . | nindent 2 }}
   DLOG_PEERS: {{ include "distributed-logger.peers" . | quote }}
+{{- end }}

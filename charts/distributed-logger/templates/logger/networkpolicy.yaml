@@ -1,5 +1,5 @@
 {{- include "distributed-logger.addDefaults" . -}}
-{{- if .Values.networkPolicy.enabled }}
+{{- if and .Values.logger.enabled .Values.networkPolicy.enabled }}
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

@@ -1,4 +1,5 @@
 {{- include "distributed-logger.addDefaults" . -}}
+{{- if .Values.logger.enabled -}}
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
@@ -11,3 +12,4 @@ spec:
   selector:
     matchLabels:
       {{- include "distributed-logger.selectorLabels" (list . "logger") | nindent 6 }}
+{{- end }}

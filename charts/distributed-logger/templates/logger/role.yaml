@@ -1,5 +1,5 @@
 {{- include "distributed-logger.addDefaults" . -}}
-{{- if not .Values.logger.serviceAccountName }}
+{{- if and .Values.logger.enabled (not .Values.logger.serviceAccountName) }}
 {{- $fullname := include "distributed-logger.fullname" . }}
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role

@@ -1,4 +1,5 @@
 {{- include "distributed-logger.addDefaults" . -}}
+{{- if .Values.logger.enabled -}}
 # DNS names of the loggers, also before they are ready: they become ready only after they have found each other.
 apiVersion: v1
 kind: Service
@@ -34,3 +35,4 @@ spec:
       targetPort: kafka
       appProtocol: tcp
     {{- end }}
+{{- end }}

@@ -1,4 +1,5 @@
 {{- include "distributed-logger.addDefaults" . -}}
+{{- if .Values.logger.enabled -}}
 # Only the leader, selected by the label that the loggers set on their pods.
 apiVersion: v1
 kind: Service
@@ -34,3 +35,4 @@ spec:
       nodePort: {{ . }}
       {{- end }}
       appProtocol: {{ include "distributed-logger.apiScheme" . }}
+{{- end }}

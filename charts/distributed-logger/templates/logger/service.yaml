@@ -1,4 +1,5 @@
 {{- include "distributed-logger.addDefaults" . -}}
+{{- if .Values.logger.enabled -}}
 # All ready loggers, for reads, the status, and the first connection of Kafka's clients.
 apiVersion: v1
 kind: Service
@@ -29,3 +30,4 @@ spec:
       targetPort: kafka
       appProtocol: tcp
     {{- end }}
+{{- end }}

@@ -1,5 +1,5 @@
 {{- include "distributed-logger.addDefaults" . -}}
-{{- if not .Values.logger.serviceAccountName }}
+{{- if and .Values.logger.enabled (not .Values.logger.serviceAccountName) }}
 apiVersion: v1
 kind: ServiceAccount
 metadata:

@@ -1,4 +1,5 @@
 {{- include "distributed-logger.addDefaults" . -}}
+{{- if .Values.logger.enabled -}}
 {{- include "distributed-logger.validate" . }}
 {{- include "distributed-logger.checkRunning" . }}
 {{- $pod := include "distributed-logger.loggerPod" . }}
@@ -28,6 +29,7 @@ spec:
     {{- $pod }}
   volumeClaimTemplates:
     - {{- include "distributed-logger.volumeClaimTemplate" (list "data" .Values.logger.persistence) | nindent 6 }}
+{{- end }}
 
 {{- define "distributed-logger.loggerPod" }}
 {{- $secrets := include "distributed-logger.loggerSecrets" . | fromYamlArray }}

@@ -2,7 +2,8 @@
 {{- if .Values.monitoring.datasource.enabled }}
 {{- $fullname := include "distributed-logger.fullname" . }}
 {{- $topics := list "" }}
-{{- if .Values.collector.enabled }}{{ $topics = include "distributed-logger.collectorTopics" . | fromJsonArray }}{{ end }}
+{{- if .Values.collector.enabled }}{{ $topics = include "distributed-logger.collectorTopics" . | fromJsonArray }}
+{{- else if .Values.remoteClusters }}{{ $topics = append $topics "remote-pods.*" }}{{ end }}
 # It contains no secret: Grafana takes the token and the certificate authority from its own environment.
 apiVersion: v1
 kind: ConfigMap
@@ -35,7 +36,9 @@ data:
         {{- $secret := dict }}
         {{- with $topic }}
         {{- $_ := set $plain "httpHeaderName1" "X-Scope-OrgID" }}
-        {{- $_ := set $secret "httpHeaderValue1" (include "distributed-logger.isPerNamespace" (list $ .) | empty | ternary . (print . "*")) }}
+        {{- $tenant := include "distributed-logger.isPerNamespace" (list $ .) | empty | ternary . (print . "*") }}
+        {{- if and $.Values.remoteClusters (eq . $.Values.collector.topic) }}{{ $tenant = print $tenant "|remote-pods.*" }}{{ end }}
+        {{- $_ := set $secret "httpHeaderValue1" $tenant }}
         {{- end }}
         {{- if $.Values.api.tokens.secretName }}{{ $_ := set $secret "basicAuthPassword" "$LOGS_TOKEN" }}{{ end }}
         {{- if $.Values.api.tls.secretName }}

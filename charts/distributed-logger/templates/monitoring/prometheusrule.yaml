@@ -11,6 +11,13 @@
 {{- range $name, $value := .thresholds }}
 {{- $rules = $rules | replace (printf "<%s>" $name) (toString $value) }}
 {{- end }}
+{{- $spec := fromYaml $rules }}
+{{- if not $.Values.logger.enabled }}
+{{- /* A remote cluster has only collectors. */}}
+{{- $own := list }}
+{{- range $spec.groups }}{{ range .rules }}{{ if contains "otelcol_" .expr }}{{ $own = append $own . }}{{ end }}{{ end }}{{ end }}
+{{- $spec = dict "groups" (list (dict "name" "distributed-logger-collector" "rules" $own)) }}
+{{- end }}
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
 metadata:
@@ -22,6 +29,6 @@ metadata:
     {{- toYaml . | nindent 4 }}
     {{- end }}
 spec:
-  {{- toYaml (fromYaml $rules) | nindent 2 }}
+  {{- toYaml $spec | nindent 2 }}
 {{- end }}
 {{- end }}

@@ -40,5 +40,5 @@
 
 {{/* "true" if `helm test` can run: if the API needs a token, it must have one. */}}
 {{- define "distributed-logger.testEnabled" -}}
-{{- if or (not .Values.api.tokens.secretName) .Values.api.tokens.clientSecret.name -}}true{{- end -}}
+{{- if and .Values.logger.enabled (or (not .Values.api.tokens.secretName) .Values.api.tokens.clientSecret.name) -}}true{{- end -}}
 {{- end -}}

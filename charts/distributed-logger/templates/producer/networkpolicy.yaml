@@ -1,5 +1,5 @@
 {{- include "distributed-logger.addDefaults" . -}}
-{{- if .Values.networkPolicy.enabled }}
+{{- if and .Values.logger.enabled .Values.networkPolicy.enabled }}
 # Also for the pod of `helm test`, which is a client too.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy

@@ -27,6 +27,7 @@ distributed-logger/generated-for: {{ include "distributed-logger.fullname" . }}
 {{- else if $values.api.tokens.forMetrics -}}
 {{- include "distributed-logger.planToken" (list . "metrics" $values.monitoring.tokenSecret (list "read") "") -}}
 {{- end -}}
+{{- $readable := "topics=remote-pods.*" -}}
 {{- if $values.collector.enabled -}}
 {{- $topics := print "topics=" (include "distributed-logger.collectorTopics" . | fromJsonArray | join ",") -}}
 {{- if $values.collector.topicPerNamespace }}{{ $topics = printf "%s,%s.*" $topics $values.collector.topic }}{{ end -}}
@@ -36,7 +37,15 @@ distributed-logger/generated-for: {{ include "distributed-logger.fullname" . }}
 {{- /* The read role can also move the offsets of consumer groups, so the token is limited to a group that nobody uses. */ -}}
 {{- include "distributed-logger.planToken" (list . "alerts" $values.alerts.tokenSecret (list "read") (print $topics ",remote-pods.* groups=chart-alerts")) -}}
 {{- end -}}
+{{- $readable = print $topics ",remote-pods.*" -}}
 {{- end -}}
+{{- range $name, $cluster := $values.remoteClusters -}}
+{{- $cluster = merge ($cluster | default dict) (dict "tokenSecret" dict) -}}
+{{- $_ := set $values.remoteClusters $name $cluster -}}
+{{- include "distributed-logger.planSecret" (list $ (printf "remote-%s-token" $name) $cluster.tokenSecret (dict "kind" "token")) -}}
+{{- end -}}
+{{- /* A second token, so that the users of an existing data source do not gain the remote clusters by accident. */ -}}
+{{- if $values.remoteClusters }}{{ include "distributed-logger.planToken" (list . "grafana-all-clusters" dict (list "read") $readable) }}{{ end -}}
 {{- $peers := list (printf "*.%s-headless.%s.svc" $fullname .Release.Namespace) -}}
 {{- /* The register of a release that ran without TLS has the short names. */ -}}
 {{- range until (int $values.logger.maxReplicas) }}{{ $peers = append $peers (printf "%s-%d.%s-headless" $fullname . $fullname) }}{{ end -}}
