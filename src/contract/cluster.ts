@@ -159,6 +159,11 @@ export const STATUS = object(
     consul: object({ reachable: flag, address: textOrNull, session: textOrNull, error: textOrNull }),
     label: object({ enabled: flag, wanted: role, observed: textOrNull, inSync: flag, error: textOrNull }),
     bucket: BUCKET,
+    outdatedIndexBlocks: {
+      ...count,
+      description:
+        'Blocks of the search index that wait for their rebuild after an upgrade, on this volume and in the bucket. Omitted if there are none',
+    },
     open: {
       type: 'array',
       items: OPENING,
@@ -171,7 +176,7 @@ export const STATUS = object(
         'What needs an operator, on this logger and on those connected to it. Older loggers omit it',
     },
   },
-  ['warnings', 'bucket', 'open', 'criticalNodes', 'risks'],
+  ['warnings', 'bucket', 'open', 'criticalNodes', 'risks', 'outdatedIndexBlocks'],
 );
 export interface Status extends ValueOf<typeof STATUS> {}
 

@@ -98,4 +98,9 @@ export function searchGauges({ read }: Instruments, searches: Pick<Searches, 'in
     'Records of indexed topics that searches must scan, including the last seconds of each partition',
     () => searches.index.lag,
   );
+  read(
+    'search_outdated_blocks',
+    'Blocks of the search index that an earlier version has written and that wait for their rebuild, on this volume and in the bucket',
+    () => searches.index.outdatedBlocks ?? 0,
+  );
 }

@@ -9,7 +9,6 @@ import { SOURCE_NAMES } from '../../src/contract/search.ts';
 import { idFilterOf } from '../../src/search/filter/filter-id.ts';
 import { both, UNSURE } from '../../src/search/filter/match-mask.ts';
 import { queryOf } from '../../src/search/filter/query.ts';
-import { BlockWriter } from '../../src/search/indexer/block-writer.ts';
 import { Summary } from '../../src/search/summaries/summary.ts';
 import { RELEASES, release } from '../support/releases.ts';
 import { indexed } from '../support/search-block.ts';
@@ -28,6 +27,7 @@ const withoutAnchors = await release('d237e23e');
 const writerOf = async (version) => ({
   ...(await version.import('search/indexer/block-writer.ts')),
   ...(await version.import('search/records/records.ts')),
+  ...(await version.import('search/blocks/block.ts')),
 });
 const writtenBy = await writerOf(last);
 const blockOf = (texts) =>
@@ -63,7 +63,6 @@ test('an id within a digest is found, whichever version has written a block or j
   };
   const cases = [writtenBy, await writerOf(withoutAnchors)].flatMap((older) => [
     { writtenBy: older },
-    { writtenBy: older, joinedBy: { BlockWriter } },
     { joinedBy: older },
   ]);
   for (const versions of cases) {

@@ -4,21 +4,8 @@ import { mutantsOf, unit } from './faults.ts';
 const FIELDS = 'src/search/fields/embedded.ts';
 const WRITER = 'src/search/indexer/fields-writer.ts';
 const own = unit('search/embedded');
-const versions = { tests: ['test/compat/embedded.test.ts'] };
 
 export const EMBEDDED_MUTANTS = mutantsOf({
-  'a block of 0.8.0 rules out embedded fields': [
-    'src/search/blocks/embedded.ts',
-    'block.contents.embedded !== undefined && ',
-    '',
-    versions,
-  ],
-  'a joined block of 0.8.0 claims to have embedded fields': [
-    WRITER,
-    'this.hasEmbedded &&= block.contents.embedded !== undefined;',
-    '',
-    versions,
-  ],
   'an embedded field without a column is forgotten': [WRITER, 'isComplete = false', 'isComplete = true', own],
   'an embedded field has words that its message lacks': [FIELDS, 'withWordsKept(message)', 'message', own],
   'an embedded field imitates a mark': [FIELDS, '|resource|k8s|dlog', '', own],

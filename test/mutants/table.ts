@@ -23,6 +23,7 @@ import { PLACEMENT_MUTANTS } from './placement.ts';
 import { PROOF_MUTANTS } from './proofs.ts';
 import { REPEAT_MUTANTS } from './repeats.ts';
 import { RESTORE_MUTANTS } from './restore.ts';
+import { REVISION_MUTANTS } from './revisions.ts';
 import { ROUTE_MUTANTS } from './routes.ts';
 import { SCAN_MUTANTS } from './scans.ts';
 import { SCRUB_MUTANTS } from './scrub.ts';
@@ -411,6 +412,7 @@ export const SOURCE_MUTANTS: Readonly<Record<string, SourceMutant>> = {
   ...BUCKET_MUTANTS,
   ...BUCKET_INDEX_MUTANTS,
   ...EMBEDDED_MUTANTS,
+  ...REVISION_MUTANTS,
   ...MERGED_DAYS_MUTANTS,
   ...BACKUP_MUTANTS,
   ...KEEPING_MUTANTS,

@@ -38,17 +38,21 @@ export async function indexed(
   const toWrite = await writtenBy.Records.of(batch, readHeader(batch, 0), reading);
   const directory = mkdtempSync(`${tmpdir()}/dlog-block-`);
   const writerAt = (from, by = writtenBy) => new by.BlockWriter(from, { ...SIZES, ...sizes }, records.count);
-  const written = (writer, from, to, isFinal) => {
+  const written = (writer, from, to, isFinal, reader = { OpenBlock, readBlock }) => {
     for (let recordIndex = from; recordIndex < to; recordIndex += 1) writer.add(toWrite, recordIndex);
     const known = { to, firstLogMs: 1, lastLogMs: 1, storedBytes: 1, batchBytesMax: 1, isFinal };
     writeFileSync(`${directory}/block`, atOnce(writer.finish(known)).bytes);
-    return new OpenBlock(readBlock(`${directory}/block`));
+    return new reader.OpenBlock(reader.readBlock(`${directory}/block`));
   };
   const joined = () => {
     const writer = writerAt(0, joinedBy);
     let from = 0;
     for (; from + joinedRows < records.count; from += joinedRows) {
-      using small = written(writerAt(from), from, from + joinedRows, 0);
+      using small = written(writerAt(from), from, from + joinedRows, 0, {
+        OpenBlock,
+        readBlock,
+        ...joinedBy,
+      });
       if (!atOnce(writer.addBlock(small))) return null;
     }
     return written(writer, from, records.count, 1);

@@ -68,8 +68,9 @@ export function statusRoutes(app: FastifyInstance, context: ApiContext): void {
     const risks = inspects && (await cluster.inspect());
     const [permissions, open] = [permissionsOf(request), context.openings()];
     const status = { ...cluster.status(), ...(open.length > 0 && { open }), ...(risks && { risks }) };
+    const outdatedIndexBlocks = context.searches.index.outdatedBlocks;
     return permissions.seesTotals
-      ? status
+      ? { ...status, ...(outdatedIndexBlocks && { outdatedIndexBlocks }) }
       : redactedStatus(status, permissions.onTopic(['read'], topics.default.name));
   });
   app.get('/api/v1/stats', { config: { operation: GET_STATS } }, async (request, reply) => {

@@ -60,6 +60,9 @@ function statusText(status: Status): string {
     // Older loggers omit the format.
     ...(format ? [['format', `level ${format.level}; this version reads up to ${format.max}`]] : []),
     ...(status.bucket ? [['bucket', bucketText(status.bucket)]] : []),
+    ...(status.outdatedIndexBlocks
+      ? [['index', `${status.outdatedIndexBlocks} blocks of an earlier version wait for their rebuild`]]
+      : []),
     ['consul', reached],
     ...(label.enabled ? [['label', label.inSync ? `${label.observed}` : `out of sync: ${label.error}`]] : []),
     ...(status.warnings ?? []).map(({ message, runbook }) => ['warning', `${message}. See ${runbook}`]),

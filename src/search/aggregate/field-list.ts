@@ -4,8 +4,8 @@ import type { SearchFields } from '../../contract/search.ts';
 import { remembered } from '../../lib/bounded-cache.ts';
 import { isField, type OpenBlock } from '../blocks/block.ts';
 import type { Column } from '../blocks/column.ts';
-import { EMBEDDED_REST, unindexedEmbeddedOf } from '../blocks/embedded.ts';
 import { MISSING } from '../blocks/layout.ts';
+import { ADDED_REST, ANY_FIELD, FIXES, unsureColumnsOf } from '../blocks/outdated.ts';
 import { mapped } from '../blocks/vectors.ts';
 import { type Entry, isEnvelope, visibleEmbeddedOf } from '../fields/entry.ts';
 import { isSourceName } from '../fields/source.ts';
@@ -106,8 +106,8 @@ function columnsByName(block: OpenBlock): Map<string, Column[]> {
   ];
   const byName = Map.groupBy(named, ({ layout }) => layout.name);
   for (const name of RECOGNIZED) byName.set(name, block.columnsOf(name));
-  for (const name of new Set(block.embeddedColumns.map(({ layout }) => layout.name)))
-    if (name !== EMBEDDED_REST)
+  for (const name of new Set(block.addedColumns('embedded').map(({ layout }) => layout.name)))
+    if (name !== ADDED_REST)
       byName.set(name, [...(byName.get(name) ?? []), ...block.embeddedColumnsOf(name)]);
   return byName;
 }
@@ -172,8 +172,10 @@ export class FieldList implements Aggregator {
 
   /** The sure rows that belong to the sample even if all unsure ones match, and whose fields all have columns. */
   #rowsToCount(block: OpenBlock, mask: Uint8Array): Uint16Array {
-    const rest = block.columns.find(({ layout }) => layout.role === 'rest')?.codes;
-    const unindexed = unindexedEmbeddedOf(block, '')?.codes;
+    const lacking = [
+      ...block.columns.filter(({ layout }) => layout.role === 'rest'),
+      ...FIXES.flatMap((fix) => unsureColumnsOf(block, fix, ANY_FIELD)),
+    ].map(({ codes }) => codes);
     const rows: number[] = [];
     const firstSure = Buffer.prototype.indexOf.call(mask, YES);
     for (
@@ -182,8 +184,7 @@ export class FieldList implements Aggregator {
       row -= 1
     ) {
       if (mask[row] !== NO) left -= 1;
-      const hasColumns = (rest?.[row] ?? MISSING) === MISSING && (unindexed?.[row] ?? MISSING) === MISSING;
-      if (mask[row] === YES && hasColumns) rows.push(row);
+      if (mask[row] === YES && lacking.every((codes) => codes[row] === MISSING)) rows.push(row);
     }
     return new Uint16Array(rows);
   }

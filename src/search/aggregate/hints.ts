@@ -5,7 +5,7 @@
 // query gets no hint just because nothing has happened. These searches are bounded, and never read from a bucket.
 import type { SearchHint } from '../../contract/search.ts';
 import { isField, type OpenBlock } from '../blocks/block.ts';
-import { EMBEDDED_REST } from '../blocks/embedded.ts';
+import { ADDED_REST, FIXES } from '../blocks/outdated.ts';
 import { type Entry, embeddedOf, readerOf } from '../fields/entry.ts';
 import { EXTRACTED, fieldsOfSource, isSourceField } from '../fields/source.ts';
 import { CAUSE_FIELD } from '../filter/causes.ts';
@@ -165,7 +165,8 @@ class Diagnosis {
       for (const { layout } of block.columns)
         if (isField(layout) || ['level', 'service'].includes(layout.name)) add(layout.name);
       for (const { layout } of block.sourceColumns) add(layout.name);
-      for (const { layout } of block.embeddedColumns) if (layout.name !== EMBEDDED_REST) add(layout.name);
+      for (const { layout } of FIXES.flatMap((fix) => block.addedColumns(fix)))
+        if (layout.name !== ADDED_REST) add(layout.name);
       mask.fill(NO);
     };
     yield* this.#walk(parseQuery(''), { take, takeRows }, () => false, BUDGETS.names);

@@ -7,6 +7,7 @@ import { LRUCache } from 'lru-cache';
 import type { ArchiveCalls } from '../protocol/types.ts';
 import { type Block, blockOf, HEAD, type Head, INDEX_VERSION, TIMES_VERSION } from './block.ts';
 import type { Indexes } from './indexes.ts';
+import { isOutdated, PARSER_REVISION } from './revision.ts';
 import { type Span, SpanList } from './spans.ts';
 
 export interface Archived extends Span {
@@ -16,10 +17,15 @@ export interface Archived extends Span {
   readonly lastLogMs: number;
 }
 
-/** The objects of one partition. Those of another version of the index only give the times of their records. */
+/** The objects of one partition. A search prefers them in this order. */
 export interface ArchivedLists {
   readonly current: SpanList<Archived>;
+  /** Of an earlier revision of the parser. */
+  readonly outdated: SpanList<Archived>;
+  /** Of another version of the index. They only give the times of their records. */
   readonly other: SpanList<Archived>;
+  /** Outdated objects that current ones cover. Only searches on other loggers may still use them. */
+  replaced: Archived[];
 }
 
 const VERSIONS = `${TIMES_VERSION}.${INDEX_VERSION}`;
@@ -29,14 +35,21 @@ const HEADS_MAX = 4096;
 const PAGE_BYTES = 4096;
 const FIRST_LISTING_MS = 5000;
 
-/** `name` is that of the partition's index on the volume. */
-export function keyOf(name: string, head: Head): string {
+/**
+ * `name` is that of the partition's index on the volume. Versions before 0.10.0 ignore the revision after the head. Of two objects with the
+ * same offsets, they keep the one that is listed first, and a leading zero makes that the one with a revision.
+ */
+export function keyOf(name: string, head: Head, revision = PARSER_REVISION): string {
   const rounded = { ...head, fill: 1, storedBytes: Math.ceil(head.storedBytes) };
-  return `${VERSIONS}/${name}/${HEAD.map((field) => rounded[field]).join('_')}`;
+  const numbers = HEAD.map((field) => rounded[field]).join('_');
+  return `${VERSIONS}/${name}/${revision === 0 ? numbers : `0${numbers}_${revision}`}`;
 }
 
+const numbersIn = (key: string): string[] => key.slice(key.lastIndexOf('/') + 1).split('_');
+const revisionIn = (key: string): number => Number(numbersIn(key)[HEAD.length] ?? 0);
+
 function headIn(key: string): Head {
-  const numbers = key.slice(key.lastIndexOf('/') + 1).split('_');
+  const numbers = numbersIn(key);
   return Object.fromEntries(HEAD.map((field, at) => [field, Number(numbers[at])])) as Head;
 }
 
@@ -58,6 +71,12 @@ export class Archive {
   constructor(calls: ArchiveCalls, indexes: Indexes) {
     this.#calls = calls;
     this.#indexes = indexes;
+  }
+
+  get outdatedBlocks(): number {
+    let sum = 0;
+    for (const { outdated } of this.lists.values()) sum += outdated.items.length;
+    return sum;
   }
 
   /** Waits for the first listing, but not for long: a search may not need a bucket that is away. */
@@ -95,12 +114,18 @@ export class Archive {
     const [, versions, times, name] = KEY.exec(key) ?? [];
     const { from, to, maxMs, lastLogMs } = headIn(key);
     if (name === undefined || !(from < to && maxMs >= 0)) return;
-    const lists = this.lists.get(name) ?? { current: new SpanList(), other: new SpanList() };
+    const lists = this.lists.get(name) ?? {
+      current: new SpanList(),
+      outdated: new SpanList(),
+      other: new SpanList(),
+      replaced: [],
+    };
     this.lists.set(name, lists);
     const object = { from, to, folder, key, lastLogMs };
     this.size += 1;
+    const readable = isOutdated({ revision: revisionIn(key) }) ? lists.outdated : lists.current;
     if (Number(times) !== TIMES_VERSION) this.needless.push(object);
-    else this.needless.push(...lists[versions === VERSIONS ? 'current' : 'other'].add(object));
+    else this.needless.push(...(versions === VERSIONS ? readable : lists.other).add(object));
   }
 
   /** Its file is beside the blocks of its partition, and so is deleted with them. */
@@ -109,7 +134,7 @@ export class Archive {
     if (known !== undefined) return known;
     const [, , , name = '', head] = KEY.exec(key) ?? [];
     const block = {
-      ...blockOf(`${this.#indexes.directoryOf(name)}/${head}.part`, headIn(key)),
+      ...blockOf(`${this.#indexes.directoryOf(name)}/${head}.part`, headIn(key), revisionIn(key)),
       key,
     };
     this.#blocks.set(key, block);

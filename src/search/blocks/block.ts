@@ -1,11 +1,12 @@
 // What the index knows of a range of offsets. It is one file, of which only the head stays in memory. A record's row is its offset
 // counted from the block's first.
 //
-//   head | columns | sources | line sizes | trigrams | times | bounds | level | summary | contents | table of words
-//                                                            └──────── footer: one request ────────┘
+//   head | stamp | columns | sources | line sizes | trigrams | times | bounds | level | summary | contents | table of words
+//                                                                    └──────── footer: one request ────────┘
 //
 //   section         holds                                 is read for                       is bounded by
 //   head            the numbers of HEAD                   choosing blocks                   HEAD_BYTES
+//   stamp           the parser's revision                 finding outdated blocks           17 bytes
 //   columns         for each: pages, kept numbers, codes  terms on fields, groups           about 1/16 of a full block's records
 //                   those of embedded fields come last                                      1/32 more
 //   sources         their fields, and each row's source   namespaces, pods, labels          about 4 Mi characters, 2 bytes a row
@@ -27,8 +28,9 @@ import { FNV_BASIS, hashStep } from '../words.ts';
 import { BlockCache } from './block-cache.ts';
 import { readPlanes } from './codes.ts';
 import { Column, DictionaryPage } from './column.ts';
-import { unindexedEmbeddedOf } from './embedded.ts';
 import { type ColumnLayout, MISSING, type PageLayout, SOURCE_BASE, type SourcesLayout } from './layout.ts';
+import { FIXES, type Fix, unsureColumnsOf } from './outdated.ts';
+import { REVISIONS, revisionAt } from './revision.ts';
 import { CRC_BYTES, type Section, SectionReader, sealed } from './sections.ts';
 import type { SummaryLayout } from './summary-layout.ts';
 import { readTimes, type TimedPart, type TimesLayout } from './times.ts';
@@ -36,8 +38,9 @@ import { mapped } from './vectors.ts';
 import { endOfBuckets, type Locations, locationsOf } from './word-table.ts';
 
 /**
- * Names the directory. It must rise with any change of the encoding, of the words or of what is recognized. A new version must go on
- * reading the blocks of the last release, or all loggers would rebuild at once: test/compat/index.test.ts checks that.
+ * Names the directory. It must rise with any change of the encoding, of the words or of the existing columns; a fix of the parser gets a
+ * revision instead (revision.ts). A new version must go on reading the blocks of the last release, or all loggers would rebuild at once:
+ * test/compat/index.test.ts checks that.
  */
 export const INDEX_VERSION = 15;
 
@@ -86,6 +89,8 @@ export interface Block extends Head {
   /** Set for a block of the archive, whose file has only what was fetched. */
   readonly key?: string;
   readonly sizeBytes: number;
+  /** See revision.ts. The file of an archived block may have a later one, if an earlier version has uploaded it. */
+  readonly revision: number;
 }
 
 /** The last section before the table of words, as JSON. */
@@ -103,10 +108,7 @@ export interface Contents {
   readonly overflowTrigrams: Section;
   /** Missing if 0.7.0 has indexed some of its records: the table of words then lacks their anchors (anchors.ts). */
   readonly hasAnchors?: boolean;
-  /**
-   * The columns of embedded fields. Missing if 0.8.0 or an earlier version has indexed some of its records, or has joined it. Those
-   * versions ignore this key, so after a rollback the block still agrees with their parser.
-   */
+  /** The columns that a fix of the parser adds. Missing in a block of an earlier revision. */
   readonly embedded?: readonly ColumnLayout[];
 }
 
@@ -126,13 +128,16 @@ export function encodeContents(contents: Contents): Buffer {
   return Buffer.from(json);
 }
 
+/** The columns of all fixes. */
+export const addedIn = (contents: Contents): ColumnLayout[] => FIXES.flatMap((fix) => contents[fix] ?? []);
+
 /** To replace the keys in the text would take half as long as to parse it. */
 function decodeContents(bytes: Buffer): Contents {
   const contents = JSON.parse(bytes.toString());
   contents.placeholderTrigrams = contents[STORED_KEYS.placeholderTrigrams];
   contents.overflowTrigrams = contents[STORED_KEYS.overflowTrigrams];
-  const { columns, sources, embedded = [] } = contents;
-  for (const column of [...columns, ...sources.columns, ...sources.resource, ...embedded]) {
+  const { columns, sources } = contents;
+  for (const column of [...columns, ...sources.columns, ...sources.resource, ...addedIn(contents)]) {
     column.hasPlaceholders = column[STORED_KEYS.hasPlaceholders];
     column.hasOverflow = column[STORED_KEYS.hasOverflow];
   }
@@ -159,9 +164,13 @@ export function decodeHead(file: Buffer): Head | null {
   return isIntact && endOfBuckets(head) === file.length ? head : null;
 }
 
-export const blockOf = (path: string, head: Head): Block => ({
+/** Of a file, or of its start. */
+export const revisionOf = (file: Buffer): number => revisionAt(file, HEAD_BYTES);
+
+export const blockOf = (path: string, head: Head, revision: number): Block => ({
   ...head,
   path,
+  revision,
   sizeBytes: endOfBuckets(head),
 });
 
@@ -169,7 +178,9 @@ export const blockOf = (path: string, head: Head): Block => ({
 export function readBlock(path: string): Block {
   using file = new SectionReader(path);
   const bytes = file.read([0, HEAD_BYTES - CRC_BYTES, HEAD_BYTES - CRC_BYTES]);
-  const block = blockOf(path, headIn(bytes));
+  const head = headIn(bytes);
+  const start = file.unchecked(0, Math.min(2 * HEAD_BYTES, endOfBuckets(head)));
+  const block = blockOf(path, head, revisionOf(start));
   file.unchecked(block.sizeBytes - 1, 1);
   return block;
 }
@@ -191,10 +202,10 @@ export class OpenBlock implements Disposable {
   readonly #locations = new Map<number, Locations>();
   readonly #trigrams: Partial<Record<'placeholderTrigrams' | 'overflowTrigrams', Uint8Array>> = {};
   readonly #pages = new Map<PageLayout, DictionaryPage>();
+  readonly #added: Partial<Record<Fix, Column[]>> = {};
   #contents: Contents | null = null;
   #columns: Column[] | null = null;
   #sourceColumns: Column[] | null = null;
-  #embeddedColumns: Column[] | null = null;
   #sourceNumbers: Uint16Array | null = null;
   #timedParts: TimedPart[] | null = null;
 
@@ -243,18 +254,20 @@ export class OpenBlock implements Disposable {
   }
 
   get columns(): readonly Column[] {
-    this.#columns ??= [...this.contents.columns, ...this.contents.sources.resource].map(
-      (layout) => new Column(layout, this, (rows) => this.#codesOf(layout, rows)),
-    );
+    this.#columns ??= this.#columnsFor([...this.contents.columns, ...this.contents.sources.resource]);
     return this.#columns;
   }
 
-  #codesOf({ codes, role }: ColumnLayout, rows?: Uint16Array): Uint16Array {
+  #columnsFor(layouts: readonly ColumnLayout[], fix?: Fix): Column[] {
+    return layouts.map((layout) => new Column(layout, this, (rows) => this.#codesOf(layout, fix, rows)));
+  }
+
+  #codesOf({ codes }: ColumnLayout, fix: Fix | undefined, rows?: Uint16Array): Uint16Array {
     if ('constant' in codes) return new Uint16Array(rows?.length ?? this.head.rows).fill(codes.constant);
     const picked = (all: Uint16Array): Uint16Array => (rows === undefined ? all : mapped(rows, all));
     if (!('base' in codes)) return readPlanes(codes.planes, this.file, rows);
     const own = readPlanes(codes.planes, this.file);
-    const bases = role === 'embedded' ? this.embeddedColumns : this.columns;
+    const bases = fix === undefined ? this.columns : this.addedColumns(fix);
     if (codes.base !== SOURCE_BASE) return mapped(picked((bases[codes.base] as Column).codes), own);
     this.#sourceNumbers ??= readPlanes(this.contents.sources.numbers, this.file);
     return mapped(picked(this.#sourceNumbers), own);
@@ -267,31 +280,33 @@ export class OpenBlock implements Disposable {
 
   /** The fields of the sources. They are not among `columns`, since they repeat what those have. */
   get sourceColumns(): readonly Column[] {
-    this.#sourceColumns ??= this.contents.sources.columns.map(
-      (layout) => new Column(layout, this, (rows) => this.#codesOf(layout, rows)),
-    );
+    this.#sourceColumns ??= this.#columnsFor(this.contents.sources.columns);
     return this.#sourceColumns;
   }
 
-  /** They are not among `columns`, since they repeat parts of the messages. */
-  get embeddedColumns(): readonly Column[] {
-    this.#embeddedColumns ??= (this.contents.embedded ?? []).map(
-      (layout) => new Column(layout, this, (rows) => this.#codesOf(layout, rows)),
-    );
-    return this.#embeddedColumns;
+  /** 0.9.0 wrote the columns of embedded fields, but no stamp. */
+  get revision(): number {
+    return this.head.revision || (this.contents.embedded === undefined ? 0 : REVISIONS.embedded);
+  }
+
+  /** The columns of a fix. They are not among `columns`, since they repeat parts of the messages. */
+  addedColumns(fix: Fix): readonly Column[] {
+    this.#added[fix] ??=
+      this.revision < REVISIONS[fix] ? [] : this.#columnsFor(this.contents[fix] ?? [], fix);
+    return this.#added[fix];
   }
 
   /** The columns with the values that `readerOf` gives for this field. */
   columnsOf(field: string): Column[] {
     const own = this.ownColumnsOf(field);
     if (!mayBeEmbedded(field)) return own;
-    const unindexed = unindexedEmbeddedOf(this, field);
-    return [...own, ...this.embeddedColumnsOf(field), ...remainderOf(unindexed ? [unindexed] : [], own)];
+    const unsure = unsureColumnsOf(this, 'embedded', field);
+    return [...own, ...this.embeddedColumnsOf(field), ...remainderOf(unsure, own)];
   }
 
   /** The columns of an embedded field, in the rows where no other field hides it. */
   embeddedColumnsOf(field: string): Column[] {
-    const named = this.embeddedColumns.filter(({ layout }) => layout.name === field);
+    const named = this.addedColumns('embedded').filter(({ layout }) => layout.name === field);
     return named.length === 0 ? [] : remainderOf(named, this.ownColumnsOf(field));
   }
 

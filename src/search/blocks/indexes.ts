@@ -62,6 +62,12 @@ export class Indexes {
     return sum;
   }
 
+  get outdatedBlocks(): number {
+    let sum = 0;
+    for (const index of this.#opened.values()) sum += index.outdatedBlocks;
+    return sum;
+  }
+
   directoryOf(name: string): string {
     return `${this.#root}/${name}`;
   }

@@ -1,8 +1,9 @@
 // The index of one partition: a file for each block, named by its offsets. Files are never synced. One that is damaged or missing
 // leaves a gap, which searches scan and the indexer fills.
-import { mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { loopShare } from '../../lib/loop-share.ts';
-import { type Block, blockOf, type Head, readBlock } from './block.ts';
+import { type Block, blockOf, type Head, readBlock, revisionOf } from './block.ts';
+import { isOutdated } from './revision.ts';
 import { type Span, SpanList } from './spans.ts';
 
 /** Null if the call fails. The index is an aid: without it, a search only takes longer. */
@@ -45,6 +46,15 @@ export class PartitionIndex {
     return this.blocks.reduce((sum, { from, to }) => sum + to - from, 0);
   }
 
+  get outdatedBlocks(): number {
+    return this.blocks.reduce((sum, block) => sum + Number(isOutdated(block)), 0);
+  }
+
+  /** False once this very object has been removed or replaced. */
+  has(block: Block): boolean {
+    return this.list.at(block.from) === block;
+  }
+
   #pathOf({ from, to }: Span): string {
     return `${this.#directory}/${String(from).padStart(16, '0')}-${to}.block`;
   }
@@ -65,19 +75,21 @@ export class PartitionIndex {
     this.list.items = blocks;
   }
 
-  /** It replaces the blocks that it overlaps. Throws the errors of the file system. */
+  /** It replaces the blocks that it overlaps. Throws the errors of the file system; if the volume is full, those blocks stay. */
   add(head: Head, bytes: Buffer): void {
-    for (const block of this.blocks) if (block.from < head.to && block.to > head.from) this.remove(block);
     const path = this.#pathOf(head);
+    const draft = `${path}.tmp`;
     try {
       mkdirSync(this.#directory, { recursive: true });
-      writeFileSync(path, bytes);
+      writeFileSync(draft, bytes);
+      for (const block of this.blocks) if (block.from < head.to && block.to > head.from) this.remove(block);
+      renameSync(draft, path);
     } catch (error) {
-      removeFile(path);
+      removeFile(draft);
       throw error;
     }
     this.#sizeBytes = null;
-    this.list.add(blockOf(path, head));
+    this.list.add(blockOf(path, head, revisionOf(bytes)));
   }
 
   /** A walk may still have a block that was replaced, even by one with the same name. */

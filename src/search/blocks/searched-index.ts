@@ -2,8 +2,9 @@
 import type { Archive, Archived, ArchivedLists } from './archive.ts';
 import type { Block } from './block.ts';
 import type { PartitionIndex } from './partition-index.ts';
+import { isOutdated } from './revision.ts';
 import type { DamagedBlock } from './sections.ts';
-import type { Span } from './spans.ts';
+import type { Span, SpanList } from './spans.ts';
 
 /** Each fetch of a block takes twice as much around the missing section as the one before, and this one takes the whole block. */
 const WHOLE_FETCH = 8;
@@ -26,9 +27,9 @@ export class SearchedIndex {
   }
 
   #archivedAt(offset: number): Archived | null {
-    return offset < this.#localFirst
-      ? (this.#lists?.current.at(offset) ?? this.#lists?.other.at(offset) ?? null)
-      : null;
+    if (this.#lists === undefined || offset >= this.#localFirst) return null;
+    const { current, outdated, other } = this.#lists;
+    return current.at(offset) ?? outdated.at(offset) ?? other.at(offset);
   }
 
   blockAt(offset: number): Block | null {
@@ -42,7 +43,8 @@ export class SearchedIndex {
     const gap = this.local.list.gapAt(offset);
     if (this.#lists === undefined || offset >= this.#localFirst)
       return { ...gap, from: Math.max(gap.from, this.#localFirst) };
-    const gaps = [gap, this.#lists.current.gapAt(offset), this.#lists.other.gapAt(offset)];
+    const { current, outdated, other } = this.#lists;
+    const gaps = [gap, current.gapAt(offset), outdated.gapAt(offset), other.gapAt(offset)];
     return { from: Math.max(...gaps.map(({ from }) => from)), to: Math.min(...gaps.map(({ to }) => to)) };
   }
 
@@ -57,14 +59,19 @@ export class SearchedIndex {
   }
 
   /** The object of a block of this version of the index. */
-  #objectOf({ to, key }: Block): Archived | null {
-    const object = this.#lists?.current.at(to - 1);
-    return object && object.key === key ? object : null;
+  #objectOf(block: Block): Archived | null {
+    const object = this.#listOf(block)?.at(block.to - 1);
+    return object && object.key === block.key ? object : null;
+  }
+
+  #listOf(block: Block): SpanList<Archived> | undefined {
+    return isOutdated(block) ? this.#lists?.outdated : this.#lists?.current;
   }
 
   /** False if only the times of a block are of use. */
   isReadable(block: Block): boolean {
-    if (block.key === undefined) return true;
+    // The replacement of a block may have its name, and sections at the same positions.
+    if (block.key === undefined) return this.local.has(block);
     return this.#objectOf(block) !== null && (this.#fetches.get(block.path) ?? 0) <= WHOLE_FETCH + 1;
   }
 
@@ -84,7 +91,7 @@ export class SearchedIndex {
         fetches <= WHOLE_FETCH && (await this.#archive?.fetch(object, from - around, to + around));
       this.#fetches.set(block.path, isFetched ? fetches + 1 : Number.POSITIVE_INFINITY);
       // The leader then writes it again.
-      if (fetches > WHOLE_FETCH) this.#lists?.current.remove(object);
+      if (fetches > WHOLE_FETCH) this.#listOf(block)?.remove(object);
     };
   }
 }

@@ -267,7 +267,7 @@ function inField(field: string, term: Term, value: ValueTest): Part {
         filterPresent(filter, [
           ...filter.block.columnsOf(field),
           ...filter.block.columns.filter(mayBeChild),
-          ...filter.block.embeddedColumns.filter(({ layout }) => isEmbeddedChild(layout.name)),
+          ...filter.block.addedColumns('embedded').filter(({ layout }) => isEmbeddedChild(layout.name)),
         ]),
       words: [],
     };

@@ -339,6 +339,7 @@ export class Searches {
       reservedBytes: reservedBytes?.(),
       archive: archive?.place(),
       erasure: erasure?.(),
+      isStrained: service.cluster.isFarBehind || isMemoryShort(),
     };
     const changed = this.#writtenSince(isPartial ? this.#updatedMs : 0);
     if (!isPartial) await inTurns(this.#forgetUnwanted());

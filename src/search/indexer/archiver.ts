@@ -1,11 +1,13 @@
 // Keeps the archive (blocks/archive.ts). Every logger lists it. The leader also deletes what is of no use, uploads the blocks that will stay
-// as they are, and indexes the records that have left the volumes without a block. Nothing waits for it: the archive is derived.
+// as they are, indexes the records that have left the volumes without a block, and replaces outdated blocks. Nothing waits for it: the archive
+// is derived.
 import { readFileSync } from 'node:fs';
-import { type Archive, type Archived, keyOf } from '../blocks/archive.ts';
-import type { Head } from '../blocks/block.ts';
+import { type Archive, type Archived, type ArchivedLists, keyOf } from '../blocks/archive.ts';
+import { type Head, revisionOf } from '../blocks/block.ts';
 import { type Indexes, nameOf } from '../blocks/indexes.ts';
 import { ROWS_MAX, type Sizes } from '../blocks/layout.ts';
 import { attempt } from '../blocks/partition-index.ts';
+import { isOutdated } from '../blocks/revision.ts';
 import type { Span, SpanList } from '../blocks/spans.ts';
 import type {
   ArchiveCalls,
@@ -30,6 +32,10 @@ const FILLED_OFFSETS = 16 * ROWS_MAX;
 /** Quiet partitions mostly wait for the bucket. Larger gaps than this are filled one at a time, because their blocks need more memory. */
 const SMALL_GAP_OFFSETS = 4096;
 const PARTITIONS_AT_ONCE = 4;
+/** Other loggers use a replaced object until their next listing. */
+const REPLACED_KEPT_MS = 1.5 * LISTING_MS;
+/** The limits of one pass for outdated objects. Uploads and erasures wait for the next pass. */
+const REBUILT_MAX = { objects: 100, ms: 5000 } as const;
 
 export interface ArchiverParts {
   readonly archive: Archive;
@@ -37,11 +43,13 @@ export interface ArchiverParts {
   readonly indexes: Indexes;
   readonly read: ReadBatches;
   readonly sizes: Sizes;
+  /** For outdated objects. They wait for the blocks on the volume, which can then be uploaded without reading their records again. */
+  readonly rebuilding: { readonly read: ReadBatches; readonly mustWait: () => boolean };
 }
 
-/** The last offsets that have left the volume, and are in none of the lists. */
-function lastGapOf({ first, localFirst }: PartitionState, lists: readonly SpanList<Span>[]): Span | null {
-  for (let to = localFirst; to > first; ) {
+/** The last offsets of a span that are in none of the lists. */
+function lastGapOf({ from: first, to: end }: Span, lists: readonly SpanList<Span>[]): Span | null {
+  for (let to = end; to > first; ) {
     const from = Math.min(...lists.map((list) => list.at(to - 1)?.from ?? to));
     if (from === to) return { from: Math.max(first, ...lists.map((list) => list.gapAt(to - 1).from)), to };
     to = from;
@@ -66,6 +74,12 @@ interface Gap extends Span {
   readonly partition: PartitionState;
 }
 
+const readableIn = (lists: ArchivedLists | undefined): SpanList<Archived>[] =>
+  lists === undefined ? [] : [lists.current, lists.outdated];
+
+/** The offsets of a block that retention has left. */
+const keptOf = ({ from, to }: Span, first: number): Span => ({ from: Math.max(from, first), to });
+
 const isSmall = ({ from, to }: Gap): boolean => to - from <= SMALL_GAP_OFFSETS;
 
 function wantedIn({ partitions, wanted }: IndexUpdate): PartitionState[] {
@@ -82,6 +96,10 @@ export class Archiver {
   #notBeforeMs = 0;
   /** The names of partitions that could not be indexed. They wait for the next listing. */
   readonly #failed = new Set<string>();
+  /** The same for the keys of outdated objects that could not be rebuilt. */
+  readonly #postponed = new Set<string>();
+  /** By key, when each replaced object is deleted. */
+  #deletionsMs = new Map<string, number>();
   /** While the archive is full, the log time of its oldest block. Older records get none, since it would be deleted at once. */
   #fullFromMs: number | null = null;
   /** The id of the last erasure whose records this logger has removed from the archive. */
@@ -120,7 +138,9 @@ export class Archiver {
     // The leader has deleted objects since a listing that was cut, so the next one shows more.
     const isCut = place.isWriter && !this.#parts.archive.isComplete;
     if (reason === this.#listed.reason && ageMs < LISTING_MS && !isCut) {
-      const isWaiting = place.isWriter ? this.#failed.size > 0 : this.#gapsIn(wantedIn(update)).length > 0;
+      const isWaiting = place.isWriter
+        ? this.#failed.size + this.#postponed.size > 0
+        : this.#parts.archive.outdatedBlocks > 0 || this.#gapsIn(wantedIn(update)).length > 0;
       if (!isWaiting) this.#relistingMs = RELISTING_MS;
       if (!isWaiting || ageMs < this.#relistingMs) return;
       this.#relistingMs *= 2;
@@ -128,6 +148,7 @@ export class Archiver {
     await this.#parts.archive.refresh();
     this.#listed = { reason, atMs: performance.now() };
     this.#failed.clear();
+    this.#postponed.clear();
   }
 
   #pause(): void {
@@ -137,8 +158,10 @@ export class Archiver {
   /** Ends early if a later update comes while it fills gaps. */
   async #pass(update: IndexUpdate, place: ArchivePlace): Promise<void> {
     await this.#listIfDue(update, place);
+    const firsts = new Map(update.partitions.map((partition) => [nameOf(partition), partition.first]));
+    this.#findReplaced(firsts);
     if (!place.isWriter) return this.#pause();
-    await this.#sweep(update.partitions, place);
+    await this.#sweep(firsts, place);
     if (this.#parts.archive.isComplete) this.erasure = update.erasure;
     // Objects that no listing shows would be uploaded again and again.
     if (!this.#parts.archive.isComplete) return this.#pause();
@@ -149,22 +172,50 @@ export class Archiver {
       if (update !== this.#latest) return;
       gaps = this.#gapsIn(gaps.map(({ partition }) => partition));
     }
+    await this.#rebuild(update, place);
     this.#pause();
   }
 
+  #findReplaced(firsts: ReadonlyMap<string, number>): void {
+    for (const [name, { current, outdated, replaced }] of this.#parts.archive.lists) {
+      const first = firsts.get(name) ?? Number.POSITIVE_INFINITY;
+      const found = new Set(outdated.items.filter((object) => current.covers(keptOf(object, first))));
+      if (found.size > 0) outdated.items = outdated.items.filter((object) => !found.has(object));
+      for (const object of found) replaced.push(object);
+    }
+  }
+
+  /** Makes the replaced objects needless whose time is over, or whose records are gone. */
+  #dropReplaced(firsts: ReadonlyMap<string, number>): void {
+    const { archive, sizes } = this.#parts;
+    const isCrowded = archive.size + 2 * REBUILT_MAX.objects >= sizes.archivedBlocks;
+    const nowMs = performance.now();
+    const deletionsMs = new Map<string, number>();
+    for (const [name, lists] of archive.lists) {
+      const first = firsts.get(name) ?? Number.POSITIVE_INFINITY;
+      for (const object of lists.replaced) {
+        const deletionMs = this.#deletionsMs.get(object.key) ?? nowMs + REPLACED_KEPT_MS;
+        if (isCrowded || object.to <= first || deletionMs <= nowMs) archive.needless.push(object);
+        else deletionsMs.set(object.key, deletionMs);
+      }
+      lists.replaced = lists.replaced.filter(({ key }) => deletionsMs.has(key));
+    }
+    this.#deletionsMs = deletionsMs;
+  }
+
   /** Deleted topics, erased and expired records, and blocks that others have replaced. Only this log's own folder is changed. */
-  async #sweep(partitions: readonly PartitionState[], { folder }: ArchivePlace): Promise<void> {
+  async #sweep(firsts: ReadonlyMap<string, number>, { folder }: ArchivePlace): Promise<void> {
     // The first search may list the archive meanwhile, which replaces both.
     const { lists, needless } = this.#parts.archive;
-    const firsts = new Map(partitions.map((partition) => [nameOf(partition), partition.first]));
-    for (const [name, { current, other }] of lists) {
+    for (const [name, { current, outdated, other }] of lists) {
       const first = firsts.get(name) ?? Number.POSITIVE_INFINITY;
-      const isReplaced = ({ from, to }: Archived): boolean =>
-        current.covers({ from: Math.max(from, first), to });
+      const isReplaced = (object: Archived): boolean =>
+        lastGapOf(keptOf(object, first), [current, outdated]) === null;
       for (const object of other.items) if (isReplaced(object) && other.remove(object)) needless.push(object);
       for (const object of current.items)
         if (object.to <= first && current.remove(object)) needless.push(object);
     }
+    this.#dropReplaced(firsts);
     this.#dropOldest(folder);
     for (let object = needless.at(-1); object !== undefined; object = needless.at(-1)) {
       if (object.folder === folder) await this.#parts.calls.writeArchive(folder, object.key, null);
@@ -177,7 +228,11 @@ export class Archiver {
     const { archive, sizes } = this.#parts;
     this.#fullFromMs = null;
     if (archive.size < sizes.archivedBlocks) return;
-    const lists = [...archive.lists.values()].flatMap(({ current, other }) => [current, other]);
+    const lists = [...archive.lists.values()].flatMap(({ current, outdated, other }) => [
+      current,
+      outdated,
+      other,
+    ]);
     const own = lists.flatMap(({ items }) => items.filter((object) => object.folder === folder));
     if (own.length < sizes.archivedBlocks) return;
     own.sort((one, other) => one.lastLogMs - other.lastLogMs);
@@ -188,7 +243,7 @@ export class Archiver {
   }
 
   async #put(name: string, head: Head, bytes: Buffer, { folder }: ArchivePlace): Promise<void> {
-    const key = keyOf(name, head);
+    const key = keyOf(name, head, revisionOf(bytes));
     await this.#parts.calls.writeArchive(folder, key, bytes);
     this.#parts.archive.add(folder, key);
   }
@@ -202,7 +257,8 @@ export class Archiver {
       const stays = isFinal === 1 || from < partition.localFirst || lastLogMs < place.untilMs - SETTLED_MS;
       if (!stays || lastLogMs >= place.untilMs || to <= partition.first) continue;
       if (this.#fullFromMs !== null && lastLogMs <= this.#fullFromMs) continue;
-      if (archive.lists.get(name)?.current.covers({ from: Math.max(from, partition.first), to })) continue;
+      const lists = readableIn(archive.lists.get(name));
+      if (lists.length > 0 && lastGapOf(keptOf(block, partition.first), lists) === null) continue;
       const bytes = attempt(() => readFileSync(block.path));
       if (bytes !== null) await this.#put(name, block, bytes, place);
     }
@@ -215,7 +271,8 @@ export class Archiver {
       const name = nameOf(partition);
       const local = indexes.opened(name);
       if (local === undefined || this.#failed.has(name)) return [];
-      const gap = lastGapOf(partition, [local.list, archive.lists.get(name)?.current ?? local.list]);
+      const left = { from: partition.first, to: partition.localFirst };
+      const gap = lastGapOf(left, [local.list, ...readableIn(archive.lists.get(name))]);
       if (gap === null) return [];
       const isDropped = this.#fullFromMs !== null && gap.from === partition.first;
       return isDropped ? [] : { ...gap, partition };
@@ -223,14 +280,55 @@ export class Archiver {
   }
 
   /** Writes one block in a gap. */
-  async #fill({ partition, ...gap }: Gap, place: ArchivePlace): Promise<void> {
-    const { read, sizes } = this.#parts;
-    const name = nameOf(partition);
+  async #fill(gap: Gap, place: ArchivePlace): Promise<void> {
+    if (!(await this.#write(gap, place, this.#parts.read))) this.#failed.add(nameOf(gap.partition));
+  }
+
+  /** False if the records cannot be read, or are in no backup yet. */
+  async #write({ partition, ...gap }: Gap, place: ArchivePlace, read: ReadBatches): Promise<boolean> {
+    const { sizes } = this.#parts;
     const plan = { from: Math.max(gap.from, gap.to - FILLED_OFFSETS), to: gap.to, joined: [], isFinal: true };
     const built = await buildBlock(partition, new PartitionReader(read, partition), plan, sizes).catch(
       () => null,
     );
-    if (built === null || built.head.lastLogMs >= place.untilMs) this.#failed.add(name);
-    else await this.#put(name, built.head, built.bytes, place);
+    if (built === null || built.head.lastLogMs >= place.untilMs) return false;
+    await this.#put(nameOf(partition), built.head, built.bytes, place);
+    return true;
+  }
+
+  /** Covers some outdated objects with current ones, the newest first. */
+  async #rebuild({ partitions, isStrained }: IndexUpdate, place: ArchivePlace): Promise<void> {
+    const { archive, rebuilding } = this.#parts;
+    if (isStrained || archive.outdatedBlocks === 0 || rebuilding.mustWait()) return;
+    const due = partitions
+      .flatMap((partition) => {
+        const objects = archive.lists.get(nameOf(partition))?.outdated.items ?? [];
+        return objects.flatMap((object) => (this.#postponed.has(object.key) ? [] : { partition, object }));
+      })
+      .sort(({ object: one }, { object: other }) => other.lastLogMs - one.lastLogMs || other.to - one.to);
+    const endMs = performance.now() + REBUILT_MAX.ms;
+    for (const { partition, object } of due.slice(0, REBUILT_MAX.objects)) {
+      if (!(await this.#cover(partition, object, place))) return void this.#postponed.add(object.key);
+      if (performance.now() > endMs) return;
+    }
+  }
+
+  /** Prefers the blocks on the volume to the records. False as `#write`. */
+  async #cover(partition: PartitionState, object: Archived, place: ArchivePlace): Promise<boolean> {
+    const { archive, indexes, rebuilding } = this.#parts;
+    const name = nameOf(partition);
+    for (let former: Span | null = null; ; ) {
+      const current = archive.lists.get(name)?.current;
+      const gap = current ? lastGapOf(keptOf(object, partition.first), [current]) : null;
+      if (gap === null) return true;
+      // The last upload has not helped, as with a file that was damaged on the volume.
+      if (gap.from === former?.from && gap.to === former.to) return false;
+      former = gap;
+      const block = indexes.opened(name)?.list.at(gap.to - 1);
+      const isUsable = block && !isOutdated(block) && block.lastLogMs < place.untilMs;
+      const bytes = isUsable ? attempt(() => readFileSync(block.path)) : null;
+      if (block && bytes) await this.#put(name, block, bytes, place);
+      else if (!(await this.#write({ ...gap, partition }, place, rebuilding.read))) return false;
+    }
   }
 }

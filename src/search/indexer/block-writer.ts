@@ -13,6 +13,7 @@ import {
 } from '../blocks/block.ts';
 import { planesOf } from '../blocks/codes.ts';
 import { type ColumnLayout, FINAL_FILL, ROWS_MAX, type Sizes } from '../blocks/layout.ts';
+import { isOutdated, PARSER_REVISION, stampOf } from '../blocks/revision.ts';
 import { SectionWriter } from '../blocks/sections.ts';
 import { writeSummary } from '../blocks/summary-layout.ts';
 import { writeTimes } from '../blocks/times.ts';
@@ -58,7 +59,6 @@ export class BlockWriter {
   #minMs = Number.MAX_SAFE_INTEGER;
   #maxMs = 0;
   #plainBytes = 0;
-  #hasAnchors = true;
 
   /** The block takes offsets in [from, to). Arrays for a full block would cost a small one more than its records do. */
   constructor(from: number, sizes: Sizes, to = from + ROWS_MAX) {
@@ -106,7 +106,7 @@ export class BlockWriter {
   /** Takes in the next block from its columns. After false, or DamagedBlock, this writer is of no use. */
   *addBlock(block: OpenBlock): Steps<boolean> {
     const { from, rows, records, plainBytes, minMs, maxMs } = block.head;
-    if (rows === 0) return false;
+    if (rows === 0 || isOutdated(block.head)) return false;
     const terms = this.#terms;
     const firstRow = from - this.#from;
     while (this.#timesMs.length < firstRow) this.#timesMs.push(minMs);
@@ -119,7 +119,6 @@ export class BlockWriter {
     if (!terms.words.addTable(block.head, block.file, parts)) return false;
     for (const set of ['placeholderTrigrams', 'overflowTrigrams'] as const)
       terms[set].addSet(block.trigrams(set));
-    this.#hasAnchors &&= block.contents.hasAnchors === true;
     this.#lineBytes.set(block.lineBytes, firstRow);
     this.#row = firstRow + rows - 1;
     this.#records += records;
@@ -210,6 +209,7 @@ export class BlockWriter {
     );
     // The sections, in the order that blocks/block.ts describes.
     const sections = new SectionWriter(HEAD_BYTES, isFinal);
+    sections.add(stampOf(PARSER_REVISION), 'plain');
     yield* this.#fields.fit(budgetBytes);
     const keys = [this.#sources.baseOf(rows)?.codes ?? new Uint16Array(rows)];
     const columns = yield* this.#fields.finish('others', sections, rows, this.#sources.baseOf(rows), keys);
@@ -232,8 +232,8 @@ export class BlockWriter {
       times,
       columns: [...columns, ...level],
       summary,
-      ...(this.#hasAnchors && { hasAnchors: true }),
-      ...(this.#fields.hasEmbedded && { embedded }),
+      hasAnchors: true,
+      embedded,
     };
     yield;
     const [contentsAt, contentsStoredBytes, contentsPlainBytes] = sections.add(

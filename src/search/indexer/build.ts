@@ -3,7 +3,7 @@ import { batchesOf } from '../../batch/index.ts';
 import { release } from '../../lib/buffers.ts';
 import { loopShare } from '../../lib/loop-share.ts';
 import { inTurns, type Steps } from '../../lib/turns.ts';
-import { type Block, type Head, OpenBlock } from '../blocks/block.ts';
+import { addedIn, type Block, type Head, OpenBlock } from '../blocks/block.ts';
 import type { ColumnLayout, Sizes } from '../blocks/layout.ts';
 import { attempt } from '../blocks/partition-index.ts';
 import { DamagedBlock } from '../blocks/sections.ts';
@@ -28,7 +28,7 @@ export async function buildBlock(
   return await inTurns(writer.finish(known));
 }
 
-/** A writer with the blocks that the plan joins. If one is damaged, or they have too many columns, it begins with their records instead. */
+/** A writer with the blocks that the plan joins. If one is damaged or outdated, or they have too many columns, it begins with their records instead. */
 function* begun(plan: Plan, sizes: Sizes): Steps<{ writer: BlockWriter; known: BlockStats }> {
   const from = plan.joined[0]?.from ?? plan.from;
   const writer = new BlockWriter(from, sizes, plan.to);
@@ -51,7 +51,7 @@ function* begun(plan: Plan, sizes: Sizes): Steps<{ writer: BlockWriter; known: B
 /** None if the block is damaged. */
 function columnsOf(head: Block): readonly ColumnLayout[] {
   using block = new OpenBlock(head);
-  return attempt(() => block.contents.columns.concat(block.contents.embedded ?? [])) ?? [];
+  return attempt(() => block.contents.columns.concat(addedIn(block.contents))) ?? [];
 }
 
 function* takesIn(writer: BlockWriter, head: Block): Steps<boolean> {

@@ -3,9 +3,9 @@ import { remembered } from '../../lib/bounded-cache.ts';
 import type { Steps } from '../../lib/turns.ts';
 import { hashOfName, type OpenBlock } from '../blocks/block.ts';
 import { type Base, CodesWriter } from '../blocks/codes.ts';
-import { EMBEDDED_REST } from '../blocks/embedded.ts';
 import { formOf, spellingOf } from '../blocks/forms.ts';
 import { type ColumnLayout, type Envelope, OVERFLOW, type Role, type Sizes } from '../blocks/layout.ts';
+import { ADDED_REST, FIXES } from '../blocks/outdated.ts';
 import type { SectionWriter } from '../blocks/sections.ts';
 import type { ByteView } from '../byte-view.ts';
 import { type Entry, embeddedOf, isEnvelope } from '../fields/entry.ts';
@@ -78,8 +78,6 @@ export class FieldsWriter {
   /** The latest row with a field that got no column. */
   #restRow = -1;
   #embeddedColumns = 0;
-  /** False once it has taken in a block without `Contents.embedded`. */
-  hasEmbedded = true;
   cells = 0;
   /** See `BlockWriter.follow`. */
   previousColumns: readonly ColumnLayout[] = [];
@@ -169,9 +167,8 @@ export class FieldsWriter {
   *addBlock(block: OpenBlock, firstRow: number): Steps<boolean> {
     this.#row = firstRow;
     this.#noteTime(block.contents.timeCharacters);
-    this.hasEmbedded &&= block.contents.embedded !== undefined;
-    const embedded = this.hasEmbedded ? block.embeddedColumns : [];
-    for (const column of [...block.columns.slice(0, block.contents.columns.length), ...embedded]) {
+    const added = FIXES.flatMap((fix) => block.addedColumns(fix));
+    for (const column of [...block.columns.slice(0, block.contents.columns.length), ...added]) {
       const own = this.#columnOf(column.layout.name, column.layout.role);
       if (own === null) return false;
       this.cells -= own.uses;
@@ -200,7 +197,7 @@ export class FieldsWriter {
       hasMessage ||= column?.role === 'message';
     }
     if (isMessageLost || (messageField >= 0 && !hasMessage)) this.addToRest('message', Buffer.from(message));
-    if (this.hasEmbedded) this.#addEmbedded(embeddedOf(entry, isMessageLost || messageField >= 0));
+    this.#addEmbedded(embeddedOf(entry, isMessageLost || messageField >= 0));
     const frames = framesOf(entry);
     for (const frame of frames) this.#addText('', 'frame', frame);
     this.addRecognized('level', level);
@@ -218,7 +215,7 @@ export class FieldsWriter {
       if (column === null) isComplete = false;
       else this.cells += 1;
     }
-    if (!isComplete) this.#columnOf(EMBEDDED_REST, 'embedded')?.addCode(OVERFLOW, this.#row);
+    if (!isComplete) this.#columnOf(ADDED_REST, 'embedded')?.addCode(OVERFLOW, this.#row);
   }
 
   /** Adds a value to the current row, at most once for each name. */
@@ -307,7 +304,7 @@ export class FieldsWriter {
   #hasRoomFor(name: string, role: Role, repeats: number): boolean {
     // A block has only a few columns of these kinds.
     if (role === 'recognized' || role === 'frame' || role === 'rest') return true;
-    if (role === 'embedded' && name === EMBEDDED_REST) return true;
+    if (role === 'embedded' && name === ADDED_REST) return true;
     if (repeats >= this.#sizes.repeats) return false;
     if (role === 'embedded') return this.#embeddedColumns < EMBEDDED_COLUMNS_SHARE * this.#sizes.columns;
     return this.#columns.length - this.#embeddedColumns < this.#sizes.columns;

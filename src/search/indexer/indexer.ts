@@ -57,6 +57,8 @@ export class Indexer {
   /** Those of the last pass. A partial update continues with them. */
   #served: IndexedPartition[] = [];
   #working: Promise<void> | null = null;
+  /** Whether its last look found older records without a block. */
+  isFillingGaps = false;
   #state: Omit<IndexState, 'sizeBytes' | 'indexed'> = { lag: 0, isIndexing: false, problem: null };
 
   constructor(indexes: Indexes, read: ReadBatches, sizes?: Partial<Sizes>, copyBlock?: CopyBlock) {
@@ -177,6 +179,7 @@ export class Indexer {
       return plan === null ? [] : { served, plan };
     });
     const [newest] = gaps.sort((a, b) => b.plan.logMs - a.plan.logMs);
+    this.isFillingGaps = newest !== undefined;
     if (newest !== undefined) await this.#write(pass, newest.served, newest.plan, this.#copier);
     return newest !== undefined;
   }

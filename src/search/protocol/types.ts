@@ -291,6 +291,8 @@ export interface IndexUpdate {
   readonly wanted: readonly string[];
   /** The log refuses records when less of the volume is free. */
   readonly reservedBytes?: number | undefined;
+  /** Set while the logger catches up or is short of memory. No rebuild of an outdated block begins then. */
+  readonly isStrained?: boolean;
   /** The id of the last erasure that `partitions` reflect. */
   readonly erasure?: number | undefined;
 }
@@ -301,6 +303,8 @@ export interface IndexState {
   readonly lag: number;
   /** Offsets that have a block on the volume. */
   readonly indexed: number;
+  /** Blocks of an earlier revision of the parser, on the volume and in the bucket. */
+  readonly outdatedBlocks?: number;
   readonly isIndexing: boolean;
   /** Why indexing has stopped; null if it has not. */
   readonly problem: string | null;

@@ -24,6 +24,7 @@ import type { Query } from '../filter/query.ts';
 import { Archiver } from '../indexer/archiver.ts';
 import { blockPartOf } from '../indexer/copier.ts';
 import { Indexer } from '../indexer/indexer.ts';
+import { givingWay, Rebuilder } from '../indexer/rebuilder.ts';
 import { logqlCollector } from '../logql/collector.ts';
 import type {
   Aggregation,
@@ -107,6 +108,7 @@ export class Engine implements EngineCalls {
   readonly #unindexedRows: number;
   readonly #archive: Archive | undefined;
   readonly indexer: Indexer;
+  readonly rebuilder: Rebuilder;
   readonly archiver: Archiver | undefined;
 
   /** `sliceMs` is for tests. */
@@ -123,7 +125,11 @@ export class Engine implements EngineCalls {
     this.#indexes = new Indexes(options);
     this.indexer = new Indexer(this.#indexes, read, options.sizes, options.copyBlock);
     this.#unindexedRows = options.sizes?.unindexedRows ?? SIZES.unindexedRows;
-    const { archive: calls, sizes } = options;
+    const { archive: calls } = options;
+    const sizes = { ...SIZES, ...options.sizes };
+    const readSlowly = givingWay(read, () => this.#searches.size > 0 || this.indexer.isWorking);
+    const isIndexing = (): boolean => this.indexer.isFillingGaps;
+    this.rebuilder = new Rebuilder({ indexes: this.#indexes, read: readSlowly, sizes, isIndexing });
     if (calls === undefined) return;
     const archive = new Archive(calls, this.#indexes);
     this.#archive = archive;
@@ -132,7 +138,8 @@ export class Engine implements EngineCalls {
       calls,
       indexes: this.#indexes,
       read,
-      sizes: { ...SIZES, ...sizes },
+      sizes,
+      rebuilding: { read: readSlowly, mustWait: () => isIndexing() || this.rebuilder.isWorking },
     });
   }
 
@@ -316,7 +323,9 @@ export class Engine implements EngineCalls {
     if (update.erasure !== this.#erasure) this.#verdicts.clear();
     this.#erasure = update.erasure;
     void this.indexer.updateIndex(update);
+    void this.rebuilder.update(update);
     void this.archiver?.update(update);
-    return { ...this.indexer.state, archiveErasure: this.archiver?.erasure };
+    const outdatedBlocks = this.#indexes.outdatedBlocks + (this.#archive?.outdatedBlocks ?? 0);
+    return { ...this.indexer.state, outdatedBlocks, archiveErasure: this.archiver?.erasure };
   }
 }

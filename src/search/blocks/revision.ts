@@ -1,0 +1,25 @@
+// The revision of the parser that has indexed a block. A block of an earlier revision is *outdated*: outdated.ts keeps searches of it
+// exact, and indexer/rebuilder.ts replaces it.
+//
+// A fix of the parser never changes a block's existing columns or words. It adds columns under a new key of `Contents`, which earlier
+// versions ignore. So each version finds what its own parser gives in every block, and a rollback rebuilds nothing.
+import { sealed } from './sections.ts';
+
+/** The revision that each fix came with. */
+export const REVISIONS = { embedded: 1 } as const;
+export const PARSER_REVISION: number = Math.max(...Object.values(REVISIONS));
+
+export const isOutdated = ({ revision }: { readonly revision: number }): boolean =>
+  revision < PARSER_REVISION;
+
+const LABEL = 'parser revision ';
+
+/** The section that follows the head. Earlier versions skip it, because they find all other sections by position. */
+export const stampOf = (revision: number): Buffer => Buffer.from([...Buffer.from(LABEL), revision]);
+
+/** `start` begins with the file's first byte, and its head ends at `at`. 0 without a stamp, as before 0.10.0. */
+export function revisionAt(start: Buffer, at: number): number {
+  const { length } = sealed(stampOf(0), at);
+  const revision = start[at + length - 1] ?? 0;
+  return start.subarray(at, at + length).equals(sealed(stampOf(revision), at)) ? revision : 0;
+}
