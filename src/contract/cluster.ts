@@ -162,7 +162,7 @@ export const STATUS = object(
     outdatedIndexBlocks: {
       ...count,
       description:
-        'Blocks of the search index that wait for their rebuild after an upgrade, on this volume and in the bucket. Omitted if there are none',
+        'Blocks of the search index that remain to be rebuilt after an upgrade, on this volume and in the bucket. Omitted if there are none',
     },
     open: {
       type: 'array',

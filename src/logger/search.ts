@@ -100,7 +100,7 @@ export function searchGauges({ read }: Instruments, searches: Pick<Searches, 'in
   );
   read(
     'search_outdated_blocks',
-    'Blocks of the search index that an earlier version has written and that wait for their rebuild, on this volume and in the bucket',
+    'Blocks of the search index that an earlier version wrote and that remain to be rebuilt, on this volume and in the bucket',
     () => searches.index.outdatedBlocks ?? 0,
   );
 }

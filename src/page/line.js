@@ -42,9 +42,10 @@ const LEVEL_NAMES = /^(?:@?level|level_?name|log[._]?level|lvl|severity\w*|@l)$/
 /** These say little. */
 const NOT_IN_ROW = ['pid', 'v'];
 
-/** Colours, "erase line", and the codes that hide and show the cursor. */
-// biome-ignore lint/suspicious/noControlCharactersInRegex: a terminal's codes begin with ESC.
-const STYLE_CODES = /\u001b\[(?:[\d;]*[mK]|\?25[hl])/g;
+/** All codes of a terminal, as in search/fields/colours.ts: colours, the cursor, the keypad, hyperlinks and titles. */
+const STYLE_CODES =
+  // biome-ignore lint/suspicious/noControlCharactersInRegex: a terminal's codes begin with ESC.
+  /\u001b(?:\[[0-?]*[ -/]*[@-~]|[\]P^_X][^\u0007\u001b\n]*(?:\u0007|\u001b\\)|[ -/]*[0-Z\\`-~])/g;
 // biome-ignore lint/suspicious/noControlCharactersInRegex: as above.
 const ERASE_LINE = /\u001b\[[012]?K/;
 // biome-ignore lint/suspicious/noControlCharactersInRegex: as above.
@@ -52,6 +53,18 @@ const TO_FIRST_COLUMN = /\r|\u001b\[[01]?G/;
 
 /** @param {string} text */
 export const withoutColours = (text) => text.replace(STYLE_CODES, '');
+
+/**
+ * The same for a text whose matches are marked. The API's messages and fields lack only the colours.
+ * @param {string} text @param {Row['highlights']} highlights @returns {{ text: string, highlights: Row['highlights'] }}
+ */
+export function withoutCodes(text, highlights) {
+  if (!text.includes('\u001b')) return { text, highlights };
+  const codes = [...text.matchAll(STYLE_CODES)];
+  const moved = (/** @type {number} */ at) =>
+    codes.reduce((place, { 0: code, index }) => place - Math.min(code.length, Math.max(0, at - index)), at);
+  return { text: withoutColours(text), highlights: highlights?.map((range) => range.map(moved)) };
+}
 
 /**
  * A row's `line` lacks "erase line" as it lacks colours. For a redrawn line, this restores it from the record's value.

@@ -3,7 +3,7 @@ import { createParser } from 'eventsource-parser';
 import { call, Refused } from './api.js';
 import { continued, FIRST_STEP_MS } from './continued.js';
 import { sleep } from './dom.js';
-import { asDrawn, isPlainLine, withErasures, withoutColours } from './line.js';
+import { asDrawn, isPlainLine, withErasures, withoutCodes, withoutColours } from './line.js';
 import { linesAround } from './pod-lines.js';
 
 /** @import { ContextEnd, SearchChanges, SearchCounts, SearchEnd, SearchFields, SearchPatterns, SearchProgress, SearchRow, SearchStats, SearchValues } from '../contract/search.ts' */
@@ -90,7 +90,8 @@ export const lineOf = ({ line, value, base64 }) => line ?? value ?? base64 ?? ''
 
 /** One field or character more than is shown tells that there are more. @param {SearchRow} row @returns {Row} */
 export function slim(row) {
-  const { topic = '', partition, offset, time, message, level, service, source, highlights, fields } = row;
+  const { topic = '', partition, offset, time, level, service, source, fields } = row;
+  const { text: message, highlights } = withoutCodes(row.message, row.highlights);
   const line = withoutColours(lineOf(row)).slice(0, LINE_CHARACTERS_MAX + 1);
   const isPlain = isPlainLine(line);
   const drawn = asDrawn(withErasures(lineOf(row), row.value)).slice(0, LINE_CHARACTERS_MAX + 1);
@@ -100,7 +101,10 @@ export function slim(row) {
     ...{ topic, partition, offset, time, level, service, source, highlights, line, isPlain },
     // The API cuts a long message, but the cause of an error is at the end of its stack trace.
     message: isPlain && line.startsWith(message) ? line : message,
-    fields: fields?.slice(0, FIELDS_MAX + 1),
+    fields: fields?.slice(0, FIELDS_MAX + 1).map((field) => {
+      const { text: value, highlights: found } = withoutCodes(field.value, field.highlights);
+      return value === field.value ? field : { ...field, value, ...(found && { highlights: found }) };
+    }),
   };
 }
 

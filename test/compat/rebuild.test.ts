@@ -13,9 +13,11 @@ import { ModelTopic, START_MS } from '../support/search-model.ts';
 
 const ROWS = 120;
 const SIZES = { blockBytes: 1000, tailBytes: 1, partBytes: 200 };
-const LINES = ['info: served {"status":503}', 'INFO paid status=200'];
-const AFFECTED = ['status:>=500'];
-const UNAFFECTED = ['', 'paid', 'service:cart'];
+const LINES = ['info: served {"status":503}', 'INFO paid Order(id=7, city=oslo)', 'KeyError: 3'];
+/** These read records while a block is outdated. */
+const AFFECTED = ['status:>=500', 'city:=oslo'];
+const UNAFFECTED = ['', 'paid', 'service:cart', 'level:>=error', 'error'];
+const COUNT = { kind: 'counts', by: { field: 'level', limit: 9 }, buckets: 1, span: [] };
 const MINUTE_MS = 60_000;
 
 const versions = {};
@@ -33,7 +35,10 @@ for (const [name, commit] of Object.entries({
 function topicOf() {
   const topic = new ModelTopic(1);
   for (let row = 0; row < ROWS; row += 10) {
-    const records = Array.from({ length: 10 }, (_, at) => ({ value: LINES[(row + at) % LINES.length] }));
+    const records = Array.from({ length: 10 }, (_, at) => ({
+      key: `k${(row + at) % 50}`,
+      value: LINES[(row + at) % LINES.length],
+    }));
     topic.append([{ partition: 0, laterMs: 1000, codec: 'none', records }]);
   }
   return topic;
@@ -66,7 +71,7 @@ function memberOf(topic, shared = undefined) {
     async check() {
       const reading = [];
       for (const query of [...AFFECTED, ...UNAFFECTED]) {
-        const found = await logger.search({ query, output: { kind: 'counts', buckets: 1, span: [] } });
+        const found = await logger.search({ query, output: COUNT });
         const { records } = topic.partition(0);
         const expected = version
           ? records.filter(({ value }) => version.queryOf(query).matches(version.entryOf(value, START_MS)))
@@ -145,6 +150,62 @@ test('the newest block comes first, and a restart continues with the rest', asyn
   assert.equal(await logger.outdated(), left);
   await logger.rebuild();
   assert.deepEqual(await logger.check(), []);
+});
+
+test('the histogram of levels is exact while the bucket with the records of outdated blocks is down', async (t) => {
+  const topic = topicOf();
+  using logger = memberOf(topic);
+  await logger.start('0.9.0');
+  topic.partition(0).bucketBelow = ROWS;
+  await logger.start();
+  t.mock.method(topic, 'read', () => Promise.reject(new LoggerError('bucket-unavailable')));
+  await logger.rebuild();
+  assert.ok((await logger.outdated()) > 0);
+  const { buckets } = await logger.search({ query: '', output: COUNT });
+  assert.deepEqual({ ...buckets[0].counts }, { info: (2 * ROWS) / 3, error: ROWS / 3 });
+});
+
+for (const [name, change] of Object.entries({
+  compaction: (partition) => partition.compact(),
+  retention: (partition) => Object.assign(partition.offsets, { first: ROWS / 2 + 1 }),
+}))
+  test(`blocks and objects are rebuilt once after ${name} has removed some of their records`, async (t) => {
+    const pass = clockOf(t);
+    const topic = topicOf();
+    using leader = memberOf(topic);
+    await leader.start('0.9.0');
+    await leader.lead();
+    change(topic.partition(0));
+    await leader.start();
+    await leader.rebuild();
+    await leader.lead();
+    await leader.lead();
+    assert.equal(await leader.outdated(), 0);
+    await leader.check();
+    const { mock } = t.mock.method(leader.archive, 'writeArchive');
+    pass(11 * MINUTE_MS);
+    await leader.lead();
+    assert.equal(mock.callCount(), 0);
+  });
+
+test('a restored log rebuilds the objects of its origin in its own folder', async (t) => {
+  const pass = clockOf(t);
+  using leader = await archived(topicOf());
+  const { objects, origins, place } = leader.archive;
+  const former = [...objects.keys()];
+  origins.push({ folder: place.folder, untilMs: place.untilMs });
+  place.folder = 'restored';
+  await leader.start();
+  await leader.lead();
+  const { size } = objects;
+  for (let listings = 0; listings < 3; listings += 1) {
+    pass(16 * MINUTE_MS);
+    await leader.lead();
+  }
+  assert.equal(await leader.outdated(), 0);
+  assert.deepEqual(await leader.check(), []);
+  assert.equal(objects.size, size);
+  assert.ok(former.every((key) => objects.has(key)));
 });
 
 test('on a full volume the blocks stay, and are rebuilt once there is room', async (t) => {

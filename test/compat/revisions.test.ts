@@ -8,9 +8,18 @@ import { SIZES } from '../../src/search/blocks/layout.ts';
 import { NO, spread, UNSURE, YES } from '../../src/search/filter/match-mask.ts';
 import { queryOf } from '../../src/search/filter/query.ts';
 import { BlockWriter } from '../../src/search/indexer/block-writer.ts';
+import { FAILING_LINES } from '../support/failing-lines.ts';
 import { release } from '../support/releases.ts';
 import { indexed } from '../support/search-block.ts';
-import { embeddingLine, FIELDS, line, query, START_MS, sizes } from '../support/search-model.ts';
+import {
+  correctedLine,
+  embeddingLine,
+  FIELDS,
+  line,
+  query,
+  START_MS,
+  sizes,
+} from '../support/search-model.ts';
 
 const MODULES = ['indexer/block-writer', 'records/records', 'blocks/block', 'filter/query', 'fields/parse'];
 const releases = {};
@@ -19,6 +28,12 @@ for (const [name, commit] of Object.entries({ '0.8.0': '42ef1807', '0.9.0': 'ad9
   releases[name] = {};
   for (const path of MODULES) Object.assign(releases[name], await released.import(`search/${path}.ts`));
 }
+
+const RUNS = {
+  endOnFailure: true,
+  numRuns: Number(process.env.SEARCH_RUNS ?? 8),
+  seed: Number(process.env.SEARCH_SEED ?? 46),
+};
 
 const inputsOf = (lines) => lines.map((text) => ({ value: Buffer.from(text) }));
 
@@ -43,18 +58,29 @@ for (const [name, former, versions] of cases)
   test(`both versions agree with a block that ${name}`, () =>
     fc.assert(
       fc.asyncProperty(
-        fc.array(fc.oneof(line, embeddingLine), { minLength: 30, maxLength: 30 }),
+        fc.array(fc.oneof(line, embeddingLine, correctedLine), { minLength: 30, maxLength: 30 }),
         sizes,
         fc.array(query, { minLength: 20, maxLength: 20 }),
         async (lines, given, random) => {
-          const queries = [...random, 'n:>9', 'NOT o:*', 'v:out', 'msg_extracted:ask'];
+          const queries = [
+            ...random,
+            'n:>9',
+            'NOT o:*',
+            'v:out',
+            'msg_extracted:ask',
+            'level:error',
+            'warn',
+            'v:=out',
+            'o:*',
+            'service:=out',
+          ];
           using one = await indexed(inputsOf(lines), { ...given, ...versions, joinedRows: 12 });
           for (const text of queries) one.check(queryOf(text), text);
           for (const field of FIELDS) one.checkField(field);
           checkAfterRollback(former, one.block.head.path, lines, queries);
         },
       ),
-      { numRuns: Number(process.env.SEARCH_RUNS ?? 8), seed: Number(process.env.SEARCH_SEED ?? 46) },
+      RUNS,
     ));
 
 test('in a block of 0.8.0, only the lines with JSON and the name of the field are read', async () => {
@@ -78,4 +104,64 @@ test('a block takes in no outdated one from its columns', async () => {
   const inputs = inputsOf(Array(4).fill('info: served {"status":503}'));
   using one = await indexed(inputs, { writtenBy: releases['0.8.0'] });
   assert.equal(atOnce(new BlockWriter(0, SIZES).addBlock(one.block)), false);
+});
+
+test('in a block of 0.9.0, only the lines that a correction may change are read', async () => {
+  const others = ['INFO paid n=1', 'INFO met a KeyError: 3', 'plain n=2 id', 'WARN slow', '{"n":"A(n=1)"}'];
+  const lines = [...others, 'INFO stored Order(id=7, n=3)', 'KeyError: 3', '\u001b[?25lDEBUG drawn'];
+  lines.push('INFO paid n=4 user=ann, in time', 'INFO paid service=cart, in time');
+  using one = await indexed(inputsOf(lines), { writtenBy: releases['0.9.0'] });
+  const expected = {
+    'n:>0': 1,
+    'id:7': 1,
+    'city:*': 0,
+    'level:>=error': 0,
+    debug: 0,
+    paid: 0,
+    'pod:a': 0,
+    'service:=cart': 1,
+  };
+  for (const [text, unsure] of Object.entries(expected))
+    assert.equal(one.check(queryOf(text), text), unsure, text);
+});
+
+const LEVEL_QUERIES = ['level:error', 'level:*', 'NOT level:<warn', 'error', 'error AND NOT paid'];
+
+test('a block of 0.9.0 gives the level of each failure, except behind the name of a container, or if a placeholder hides its class', async () => {
+  const unknown = [];
+  for (const line of FAILING_LINES) {
+    const paid = Array.from({ length: 40 }, (_, n) => `paid order ${4711 * n} of worker${n} in time`);
+    using one = await indexed(inputsOf([line, ...paid]), {
+      writtenBy: releases['0.9.0'],
+      budgetBytesMin: 16_000,
+    });
+    assert.ok(one.block.columnsOf('message')[0].layout.hasPlaceholders);
+    for (const text of LEVEL_QUERIES) one.check(queryOf(text), text);
+    if (one.checkField('level') > 0) unknown.push(line.split(': ')[0]);
+  }
+  assert.deepEqual(unknown, ['web-1  | KeyError', 'com.amazonaws.services.s3.model.AmazonS3Exception']);
+});
+
+test('a block of 0.9.0 gives no wrong level to a failure that is changed at random', () => {
+  const inserted = fc.constantFrom(...'7x é語\ufffd:.\n"=', '', '', 'DEBUG ', '\u001b[?25l', 'Error');
+  const wrappers = [
+    (log) => log,
+    (log) => JSON.stringify({ log }),
+    (log) => `a="\\"" msg=${JSON.stringify(log)}`,
+  ];
+  const changed = fc
+    .tuple(fc.constantFrom(...FAILING_LINES), fc.nat(50), inserted, fc.constantFrom(wrappers[0], ...wrappers))
+    .map(([text, at, more, wrap]) => wrap(text.slice(0, at) + more + text.slice(at)));
+  return fc.assert(
+    fc.asyncProperty(
+      fc.array(changed, { minLength: 100, maxLength: 100 }),
+      fc.constantFrom(0, 100_000, 1e7),
+      async (lines, budgetBytesMin) => {
+        using one = await indexed(inputsOf(lines), { writtenBy: releases['0.9.0'], budgetBytesMin });
+        for (const text of LEVEL_QUERIES) one.check(queryOf(text), text);
+        one.checkField('level');
+      },
+    ),
+    RUNS,
+  );
 });

@@ -35,11 +35,14 @@ export async function indexed(
     ? inputs
     : encodeBatch(inputs, { timestampMs: START_MS, producer: null });
   const records = await Records.of(batch, readHeader(batch, 0), reading);
-  const toWrite = await writtenBy.Records.of(batch, readHeader(batch, 0), reading);
+  const [toWrite, toJoin] = await Promise.all(
+    [writtenBy, joinedBy].map((by) => by.Records.of(batch, readHeader(batch, 0), reading)),
+  );
   const directory = mkdtempSync(`${tmpdir()}/dlog-block-`);
   const writerAt = (from, by = writtenBy) => new by.BlockWriter(from, { ...SIZES, ...sizes }, records.count);
   const written = (writer, from, to, isFinal, reader = { OpenBlock, readBlock }) => {
-    for (let recordIndex = from; recordIndex < to; recordIndex += 1) writer.add(toWrite, recordIndex);
+    for (let recordIndex = from; recordIndex < to; recordIndex += 1)
+      writer.add(writer instanceof writtenBy.BlockWriter ? toWrite : toJoin, recordIndex);
     const known = { to, firstLogMs: 1, lastLogMs: 1, storedBytes: 1, batchBytesMax: 1, isFinal };
     writeFileSync(`${directory}/block`, atOnce(writer.finish(known)).bytes);
     return new reader.OpenBlock(reader.readBlock(`${directory}/block`));

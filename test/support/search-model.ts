@@ -64,7 +64,48 @@ export const embeddingLine = fc
     fc.constantFrom('', ' []', '\n\tat out'),
   )
   .map((parts) => parts.join(''));
+/** Text whose pairs or level the parser corrects. */
+export const correctedLine = fc.oneof(
+  fc
+    .tuple(
+      fc.constantFrom('INFO stored ', 'cart-1  | ask ', '', 'x {"id":1} '),
+      fc.constantFrom('Order(', '[Cart{', '', 'o=O('),
+      fc.uniqueArray(
+        fc.tuple(
+          fc.constantFrom('v', 'id', 'o.w', 'node', 'level', 'service'),
+          word,
+          fc.constantFrom('', '', "'", '"'),
+        ),
+        { minLength: 1, maxLength: 3, selector: ([name]) => name },
+      ),
+      fc.constantFrom(', ', ',', ' '),
+      fc.constantFrom(')', '}]', '.', ' out', '\n\tat f(n=1, v=2)'),
+    )
+    .map(([head, open, pairs, between, end]) => {
+      const written = pairs.map(([name, value, quote]) => `${name}=${quote}${value}${quote}`);
+      return head + open + written.join(between) + end;
+    }),
+  fc
+    .tuple(
+      fc.constantFrom(
+        'KeyError: ',
+        'S3Exception: ',
+        '[7f-42] A::B2 (',
+        '** (exit) ',
+        'a.exc.B: DEBUG ',
+        'cart-1  | 12:00:01 psql: error: ',
+        '\u001b[?25lWARN ',
+        '\u001b=FATAL critical ',
+      ),
+      word,
+      fc.constantFrom('', '):'),
+    )
+    .map((parts) => parts.join('')),
+  fc.constant('1:M 21 Sep 2026 14:13:20.000 # Redis 7.0.15 crashed by signal: 11, si_code: 2'),
+);
 export const line = fc.oneof(
+  { arbitrary: correctedLine, weight: 2 },
+  correctedLine.map((log) => JSON.stringify({ v: 'out', log })),
   { arbitrary: embeddingLine, weight: 2 },
   { arbitrary: json, weight: 4 },
   json.map((text) => text.replace(/[ro<]/g, (one) => `\\u00${one.charCodeAt(0).toString(16)}`)),

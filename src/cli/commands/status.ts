@@ -61,7 +61,7 @@ function statusText(status: Status): string {
     ...(format ? [['format', `level ${format.level}; this version reads up to ${format.max}`]] : []),
     ...(status.bucket ? [['bucket', bucketText(status.bucket)]] : []),
     ...(status.outdatedIndexBlocks
-      ? [['index', `${status.outdatedIndexBlocks} blocks of an earlier version wait for their rebuild`]]
+      ? [['index', `${status.outdatedIndexBlocks} outdated blocks remain to be rebuilt`]]
       : []),
     ['consul', reached],
     ...(label.enabled ? [['label', label.inSync ? `${label.observed}` : `out of sync: ${label.error}`]] : []),

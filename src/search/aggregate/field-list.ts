@@ -5,9 +5,9 @@ import { remembered } from '../../lib/bounded-cache.ts';
 import { isField, type OpenBlock } from '../blocks/block.ts';
 import type { Column } from '../blocks/column.ts';
 import { MISSING } from '../blocks/layout.ts';
-import { ADDED_REST, ANY_FIELD, FIXES, unsureColumnsOf } from '../blocks/outdated.ts';
+import { ADDED_REST, ANY_FIELD, standInsOf } from '../blocks/outdated.ts';
 import { mapped } from '../blocks/vectors.ts';
-import { type Entry, isEnvelope, visibleEmbeddedOf } from '../fields/entry.ts';
+import { type Entry, isEnvelope, visibleFieldsOf } from '../fields/entry.ts';
 import { isSourceName } from '../fields/source.ts';
 import { NO, YES } from '../filter/match-mask.ts';
 import type { Aggregation, Collector, OutputOf } from '../protocol/types.ts';
@@ -106,6 +106,8 @@ function columnsByName(block: OpenBlock): Map<string, Column[]> {
   ];
   const byName = Map.groupBy(named, ({ layout }) => layout.name);
   for (const name of RECOGNIZED) byName.set(name, block.columnsOf(name));
+  for (const name of new Set(block.addedColumns('corrected').map(({ layout }) => layout.name)))
+    if (name !== ADDED_REST) byName.set(name, block.withCorrections(name, byName.get(name) ?? []));
   for (const name of new Set(block.addedColumns('embedded').map(({ layout }) => layout.name)))
     if (name !== ADDED_REST)
       byName.set(name, [...(byName.get(name) ?? []), ...block.embeddedColumnsOf(name)]);
@@ -143,7 +145,7 @@ export class FieldList implements Aggregator {
   }
 
   take(entry: Entry): boolean {
-    const { names, values, source, level, message, service } = entry;
+    const { values, source, level, message, service } = entry;
     this.#matches += 1;
     /** By field, the value that this record has given, or its several values. */
     const given = new Map<Field, string | Set<string>>();
@@ -158,10 +160,8 @@ export class FieldList implements Aggregator {
       given.set(field, others?.add(value) ?? value);
       this.#count(field, value, 1);
     };
-    names.forEach((name, at) => {
-      if (!RECOGNIZED.includes(name)) add(name, values[at] as string, isEnvelope(entry, at));
-    });
-    for (const [name, value] of visibleEmbeddedOf(entry)) add(name, value, false);
+    for (const [name, value, at] of visibleFieldsOf(entry))
+      if (!RECOGNIZED.includes(name)) add(name, value, at >= 0 && isEnvelope(entry, at));
     for (const [name, value] of Object.entries(source?.names ?? {})) add(name, value as string, true);
     for (const [name, value] of entry.captured ?? []) add(name, value, false);
     if (level !== null) add('level', level, false);
@@ -173,9 +173,12 @@ export class FieldList implements Aggregator {
   /** The sure rows that belong to the sample even if all unsure ones match, and whose fields all have columns. */
   #rowsToCount(block: OpenBlock, mask: Uint8Array): Uint16Array {
     const lacking = [
-      ...block.columns.filter(({ layout }) => layout.role === 'rest'),
-      ...FIXES.flatMap((fix) => unsureColumnsOf(block, fix, ANY_FIELD)),
-    ].map(({ codes }) => codes);
+      ...block.columns,
+      ...standInsOf(block, 'embedded', ANY_FIELD),
+      ...standInsOf(block, 'corrected', ANY_FIELD),
+      ...standInsOf(block, 'revised', 'level'),
+      ...standInsOf(block, 'revised', 'service'),
+    ].flatMap((column) => (column.layout.role === 'rest' ? [column.codes] : []));
     const rows: number[] = [];
     const firstSure = Buffer.prototype.indexOf.call(mask, YES);
     for (

@@ -5,8 +5,9 @@
 // query gets no hint just because nothing has happened. These searches are bounded, and never read from a bucket.
 import type { SearchHint } from '../../contract/search.ts';
 import { isField, type OpenBlock } from '../blocks/block.ts';
-import { ADDED_REST, FIXES } from '../blocks/outdated.ts';
-import { type Entry, embeddedOf, readerOf } from '../fields/entry.ts';
+import { ADDED_REST } from '../blocks/outdated.ts';
+import { FIXES } from '../blocks/revision.ts';
+import { correctedOf, type Entry, embeddedOf, readerOf } from '../fields/entry.ts';
 import { EXTRACTED, fieldsOfSource, isSourceField } from '../fields/source.ts';
 import { CAUSE_FIELD } from '../filter/causes.ts';
 import { NO } from '../filter/match-mask.ts';
@@ -156,7 +157,7 @@ class Diagnosis {
       if (names.size < NAMES_MAX && !names.has(name)) names.add(copyOf(name));
     };
     const take = (entry: Entry): boolean => {
-      for (const name of [...entry.names, ...embeddedOf(entry).names]) add(name);
+      for (const name of [...entry.names, ...correctedOf(entry).names, ...embeddedOf(entry).names]) add(name);
       for (const [name] of entry.source === null ? [] : fieldsOfSource(entry.source)) add(name);
       for (const name of ['level', 'service'] as const) if (entry[name] !== null) add(name);
       return true;

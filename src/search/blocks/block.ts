@@ -8,29 +8,31 @@
 //   head            the numbers of HEAD                   choosing blocks                   HEAD_BYTES
 //   stamp           the parser's revision                 finding outdated blocks           17 bytes
 //   columns         for each: pages, kept numbers, codes  terms on fields, groups           about 1/16 of a full block's records
-//                   those of embedded fields come last                                      1/32 more
+//                   those of embedded and corrected fields come last                        1/32 more for each
 //   sources         their fields, and each row's source   namespaces, pods, labels          about 4 Mi characters, 2 bytes a row
 //   line sizes      the bytes of each line                LogQL's bytes_over_time           2 bytes a row
 //   trigrams        two sets, of the hidden words         substrings, expressions           37³ bits each
 //   times           the steps between the rows' times     parts that a period's edge cuts   8 bytes a row
 //   bounds          each part's lowest and highest time   periods, buckets                  24 bytes for each of PARTS
-//   level           the column of the recognized level    level:error, histograms           1 byte a row
+//   level           the level, and the revised columns    level:error, histograms           1 byte a row
 //   summary         each stream's lines by slot of time   counts by source and level        4,096 streams, about 1 byte a row
 //   contents        where the sections are, as JSON       all of the above but the head     the number of columns
 //   table of words  the pages and parts of each word      words, ids                        1/8 of a full block's records
 //
 // Each consists of sections with a CRC (sections.ts). `BlockWriter.finish` writes them.
 
+import { LEVELS } from '../../contract/search.ts';
 import { mayBeEmbedded } from '../fields/embedded.ts';
 import { CRITICAL_FIELD, namesFor } from '../fields/entry.ts';
 import { isSourceField, isSourceName } from '../fields/source.ts';
-import { FNV_BASIS, hashStep } from '../words.ts';
+import { FNV_BASIS, hashStep, wordsOf } from '../words.ts';
 import { BlockCache } from './block-cache.ts';
 import { readPlanes } from './codes.ts';
 import { Column, DictionaryPage } from './column.ts';
 import { type ColumnLayout, MISSING, type PageLayout, SOURCE_BASE, type SourcesLayout } from './layout.ts';
-import { FIXES, type Fix, unsureColumnsOf } from './outdated.ts';
-import { REVISIONS, revisionAt } from './revision.ts';
+import { standInsOf } from './outdated.ts';
+import { DERIVED_LEVELS, LEVEL_NAMES } from './outdated-levels.ts';
+import { FIXES, type Fix, REVISIONS, revisionAt } from './revision.ts';
 import { CRC_BYTES, type Section, SectionReader, sealed } from './sections.ts';
 import type { SummaryLayout } from './summary-layout.ts';
 import { readTimes, type TimedPart, type TimesLayout } from './times.ts';
@@ -108,8 +110,10 @@ export interface Contents {
   readonly overflowTrigrams: Section;
   /** Missing if 0.7.0 has indexed some of its records: the table of words then lacks their anchors (anchors.ts). */
   readonly hasAnchors?: boolean;
-  /** The columns that a fix of the parser adds. Missing in a block of an earlier revision. */
+  /** The columns that each fix of the parser adds. Missing in a block of an earlier revision. */
   readonly embedded?: readonly ColumnLayout[];
+  readonly corrected?: readonly ColumnLayout[];
+  readonly revised?: readonly ColumnLayout[];
 }
 
 /** The members of `Contents` and of its columns that have another key in the file. */
@@ -192,6 +196,8 @@ export function hashOfName(name: string): number {
   return hash;
 }
 
+const LEVEL_HASHES = LEVELS.flatMap(wordsOf).map(({ hash }) => hash);
+
 /** To parse the contents takes as long as the rest of a simple search. They take about twice the size of their JSON. */
 const keptContents = new BlockCache<Contents>(10 * 1024 * 1024);
 
@@ -223,7 +229,12 @@ export class OpenBlock implements Disposable {
   }
 
   locationsOf(hash: number): Locations {
-    const locations = this.#locations.get(hash) ?? locationsOf(hash, this.head, this.file);
+    const known = this.#locations.get(hash);
+    if (known !== undefined) return known;
+    const found = locationsOf(hash, this.head, this.file);
+    // The name of a level is a word of its rows, and an outdated block may lack some of their levels.
+    const mayLack = this.head.revision < REVISIONS.revised && LEVEL_HASHES.includes(hash);
+    const locations = mayLack && found.pages === 0 ? { ...found, pages: 1 } : found;
     this.#locations.set(hash, locations);
     return locations;
   }
@@ -243,6 +254,7 @@ export class OpenBlock implements Disposable {
   }
 
   page(layout: PageLayout): DictionaryPage {
+    if (DERIVED_LEVELS.pages.includes(layout)) return LEVEL_NAMES;
     const page = this.#pages.get(layout) ?? new DictionaryPage(this.file.read(layout.text), layout.entries);
     this.#pages.set(layout, page);
     return page;
@@ -298,10 +310,25 @@ export class OpenBlock implements Disposable {
 
   /** The columns with the values that `readerOf` gives for this field. */
   columnsOf(field: string): Column[] {
-    const own = this.ownColumnsOf(field);
-    if (!mayBeEmbedded(field)) return own;
-    const unsure = unsureColumnsOf(this, 'embedded', field);
+    if (!mayBeEmbedded(field)) return this.ownColumnsOf(field);
+    const own = this.withCorrections(field, this.ownColumnsOf(field));
+    const unsure = standInsOf(this, 'embedded', field);
     return [...own, ...this.embeddedColumnsOf(field), ...remainderOf(unsure, own)];
+  }
+
+  /** These columns of a field, of which those with exactly its name give way to the corrected ones. */
+  withCorrections(field: string, own: readonly Column[], fix: Fix = 'corrected'): Column[] {
+    const corrected = [
+      ...this.addedColumns(fix).filter(({ layout }) => layout.name === field),
+      ...standInsOf(this, fix, field),
+    ];
+    if (corrected.length === 0) return [...own];
+    const hidden = own.filter(({ layout }) => layout.name === field);
+    return [
+      ...own.filter((column) => !hidden.includes(column)),
+      ...remainderOf(hidden, corrected),
+      ...corrected,
+    ];
   }
 
   /** The columns of an embedded field, in the rows where no other field hides it. */
@@ -326,8 +353,12 @@ export class OpenBlock implements Disposable {
 
   #columnsInLines(field: string): Column[] {
     const { columns } = this;
-    if (field === 'level' || field === 'service' || field === CRITICAL_FIELD)
-      return columns.filter(({ layout }) => layout.role === 'recognized' && layout.name === field);
+    if (field === 'level' || field === 'service' || field === CRITICAL_FIELD) {
+      const recognized = columns.filter(
+        ({ layout }) => layout.role === 'recognized' && layout.name === field,
+      );
+      return field === CRITICAL_FIELD ? recognized : this.withCorrections(field, recognized, 'revised');
+    }
     if (field === 'message')
       return [...columns.filter(({ layout }) => layout.role === 'message'), ...this.#restWith([field])];
     const named = this.#named(namesFor(field));

@@ -48,8 +48,11 @@ export function placeholderOf(bytes: Uint8Array, from: number, to: number): numb
  * - `frame` is what a line has besides its values, such as the names of logfmt.
  * - `rest` marks the records with fields that got no column.
  * - `embedded` is a member of JSON within the message.
+ * - `corrected` is a pair within the message, without the punctuation around it.
+ * - `revised` is the level or the service of the rows in which it differs from the recognized one.
  */
-export type Role = 'field' | 'embedded' | 'message' | 'time' | 'recognized' | 'frame' | 'rest';
+export type Role =
+  'field' | 'embedded' | 'corrected' | 'revised' | 'message' | 'time' | 'recognized' | 'frame' | 'rest';
 
 export interface PageLayout {
   readonly entries: number;

@@ -1,42 +1,30 @@
-// Finds the rows for which a block lacks what a fix of the parser adds (revision.ts). That happens in an outdated block, and in one
-// that ran out of columns. Each fix names the *signs* that a message must have to be affected. The block rules out the rows without
-// them, and the records decide the rest.
-import { mayBeEmbedded, OBJECT_START } from '../fields/embedded.ts';
+// Stands in for the columns of a parser fix (revision.ts) that a block lacks, because it is outdated or has run out of columns. The
+// block rules out the rows without the signs of the fix (signs.ts). The other rows are unsure, so their records decide.
+import { OBJECT_START } from '../fields/embedded.ts';
+import { PUNCTUATED_PAIR } from '../fields/pairs.ts';
+import { SERVICE_END } from '../fields/revised.ts';
 import { EXTRACTED } from '../fields/source.ts';
-import { fold, type Word, wordsOf } from '../words.ts';
-import { Column, type Pages } from './column.ts';
-import { type ColumnLayout, FIRST_ENTRY, MISSING, OVERFLOW } from './layout.ts';
-import { REVISIONS } from './revision.ts';
+import { fold, wordsOf } from '../words.ts';
+import { BlockCache } from './block-cache.ts';
+import { Column } from './column.ts';
+import { type ColumnLayout, MISSING, OVERFLOW } from './layout.ts';
+import { DERIVED_LEVELS, revisedLevelsIn } from './outdated-levels.ts';
+import { type Fix, REVISIONS } from './revision.ts';
+import {
+  entriesWith,
+  hasWords,
+  type Indexed,
+  recognizedIn,
+  rowsWith,
+  type Signs,
+  textRowsOf,
+} from './signs.ts';
 import { mapped } from './vectors.ts';
-import { type Locations, pageBit } from './word-table.ts';
-
-/** What is needed of an open block. */
-interface Indexed extends Pages {
-  readonly head: { readonly rows: number };
-  readonly revision: number;
-  readonly contents: { readonly parts: readonly number[] };
-  readonly columns: readonly Column[];
-  addedColumns(fix: Fix): readonly Column[];
-  columnsOf(field: string): Column[];
-  locationsOf(hash: number): Locations;
-}
-
-/** Also the key of its columns in `Contents`, and their role. */
-export type Fix = keyof typeof REVISIONS;
-export const FIXES = Object.keys(REVISIONS) as Fix[];
 
 /** Among the columns of a fix, the name of the one that marks the rows whose fields did not all get a column. */
 export const ADDED_REST = '';
 /** In place of a field's name. */
 export const ANY_FIELD = '';
-
-/** Placeholders in a message must not hide them. */
-interface Signs {
-  readonly words: readonly Word[];
-  /** A quick test of many messages at once, with a character for each byte. */
-  readonly inPage: RegExp;
-  inMessage(text: string): boolean;
-}
 
 /** `end` follows the last word of the name. The message has it in any case, unless a placeholder hides it. */
 function signsOfName(field: string, end: string, inPage: RegExp, inMessage: RegExp): Signs {
@@ -48,77 +36,62 @@ function signsOfName(field: string, end: string, inPage: RegExp, inMessage: RegE
   const nameEnd = isShown ? new RegExp(String.raw`${last.text}(?:${end}|\.)`) : null;
   const hasName = (text: string): boolean =>
     words.every((word) => text.includes(word.text)) && (nameEnd?.test(text) ?? true);
-  return { words, inPage, inMessage: (text) => inMessage.test(text) && hasName(fold(text)) };
+  return { words, inPage, inEntry: (text) => inMessage.test(text) && hasName(fold(text)) };
 }
 
+const OBJECT_IN_PAGE = new RegExp(OBJECT_START, 'g');
 const OBJECT_AFTER_BLANK = new RegExp(`(?:^|[\\0- ])${OBJECT_START.source}`);
-
-/** By fix, the ways in which it may change a field, or one within it. */
-const SIGNS: Record<Fix, (field: string) => Signs[]> = {
-  embedded: (field) =>
-    field === ANY_FIELD || mayBeEmbedded(field)
-      ? [signsOfName(field, String.raw`"\s*:`, OBJECT_START, OBJECT_AFTER_BLANK)]
-      : [],
+const PUNCTUATED_SERVICE: Signs = {
+  words: [],
+  inPage: new RegExp(`${SERVICE_END}\\xff`, 'g'),
+  inEntry: () => true,
 };
 
-/** By code, 1 for the entries that have these signs. */
-function entriesWith(block: Indexed, column: Column, signs: Signs): Uint8Array {
-  const table = new Uint8Array(column.size);
-  const pageBits = signs.words.reduce((bits, { hash }) => bits & block.locationsOf(hash).pages, -1);
-  let first = FIRST_ENTRY;
-  for (const layout of column.layout.pages) {
-    const page = pageBits & pageBit(layout.number) ? block.page(layout) : null;
-    if (page !== null && signs.inPage.test(page.latin1))
-      for (let entry = 0; entry < layout.entries; entry += 1)
-        if (signs.inMessage(page.textOf(entry))) table[first + entry] = 1;
-    first += layout.entries;
-  }
-  return table;
+/** `rest` has the rows that ran out of columns. Without it, all rows lack the columns of the fix. */
+function unsureMessagesIn(block: Indexed, signs: Signs, rest: Column | undefined): Uint16Array | null {
+  const among = rest ? Uint8Array.from(rest.codes, (code) => Number(code !== MISSING)) : textRowsOf(block);
+  if (!among.includes(1) || !hasWords(block, signs.words)) return null;
+  return rowsWith(block, block.columnsOf('message'), signs, among);
 }
 
-/** Sets OVERFLOW for each row of `among` whose message may have these signs. */
-function markRows(block: Indexed, signs: Signs, among: Uint8Array, found: Uint16Array): void {
-  const { parts } = block.contents;
-  for (const column of block.columnsOf('message')) {
-    const table = entriesWith(block, column, signs);
-    if (!column.layout.hasOverflow && !table.includes(1)) continue;
-    const { codes } = column;
-    for (const [part, from] of parts.entries()) {
-      table[OVERFLOW] = Number(
-        signs.words.every(({ hash }) => block.locationsOf(hash).parts?.includes(part) ?? true),
-      );
-      for (let row = from, to = parts[part + 1] ?? found.length; row < to; row += 1)
-        if (among[row] === 1 && table[codes[row] as number] === 1) found[row] = OVERFLOW;
-    }
-  }
+function unsureServicesIn(block: Indexed): Uint16Array | null {
+  const column = recognizedIn(block, 'service');
+  if (column === undefined || entriesWith(block, column, PUNCTUATED_SERVICE).size === 0) return null;
+  return rowsWith(block, [column], PUNCTUATED_SERVICE, textRowsOf(block));
 }
 
-/** Keeps the rows whose recognized value passes. */
-function narrow(among: Uint8Array, block: Indexed, name: string, passes: (value: unknown) => boolean): void {
-  const column = block.columns.find(({ layout }) => layout.role === 'recognized' && layout.name === name);
-  if (column === undefined) return void (passes(null) || among.fill(0));
-  const table = Uint8Array.from(column.values, (value) => Number(value === undefined || passes(value)));
-  const { codes } = column;
-  for (let row = 0, { length } = among; row < length; row += 1)
-    (among[row] as number) &= table[codes[row] as number] as number;
+/** By row: OVERFLOW where the fix may change the field or one within it, or the code of a derived level. Null if it changes no row. */
+const CHANGES: Record<Fix, (block: Indexed, field: string, rest?: Column) => Uint16Array | null> = {
+  embedded: (block, field, rest) =>
+    unsureMessagesIn(block, signsOfName(field, String.raw`"\s*:`, OBJECT_IN_PAGE, OBJECT_AFTER_BLANK), rest),
+  corrected: (block, field, rest) =>
+    unsureMessagesIn(block, signsOfName(field, PUNCTUATED_PAIR.source, /=/g, PUNCTUATED_PAIR), rest),
+  revised: (block, field) => (field === 'level' ? revisedLevelsIn(block) : unsureServicesIn(block)),
+};
+
+/** Each has 16 bits of a row, and 16 bits of its code. */
+type Cells = Uint32Array;
+
+function cellsOf(codes: Uint16Array | null): Cells {
+  const cells: number[] = [];
+  for (let row = 0; codes !== null && row < codes.length; row += 1)
+    if (codes[row] !== MISSING) cells.push(row * 0x10000 + (codes[row] as number));
+  return Uint32Array.from(cells);
 }
 
-/** By row, OVERFLOW where the block may lack something. Null if it lacks nothing. */
-function unsureRowsOf(block: Indexed, fix: Fix, field: string): Uint16Array | null {
-  const rest = block.addedColumns(fix).find(({ layout }) => layout.name === ADDED_REST);
-  if (block.revision >= REVISIONS[fix] && rest === undefined) return null;
-  const ways = SIGNS[fix](field);
-  if (ways.length === 0) return null;
-  const { rows } = block.head;
-  const among = rest
-    ? Uint8Array.from(rest.codes, (code) => +(code !== MISSING))
-    : new Uint8Array(rows).fill(1);
-  // No fix changes a line of JSON or logfmt.
-  narrow(among, block, 'form', (form) => form !== 'json' && form !== 'logfmt');
-  if (!among.includes(1)) return null;
-  const found = new Uint16Array(rows);
-  for (const signs of ways) markRows(block, signs, among, found);
-  return found.includes(OVERFLOW) ? found : null;
+/** Nearly every view asks for levels, and a query asks for its field several times. */
+const kept = new BlockCache<{ readonly cells: Map<string, Cells>; sizeBytes: number }>(4 * 1024 * 1024);
+const KEPT = { fieldsMax: 16, bytesPerField: 300 } as const;
+
+function keptCellsOf(block: Indexed, fix: Fix, field: string, rest: Column | undefined): Cells {
+  const key = `${fix} ${field}`;
+  const known = kept.get(block.head) ?? { cells: new Map(), sizeBytes: 0 };
+  const cells = known.cells.get(key) ?? cellsOf(CHANGES[fix](block, field, rest));
+  if (known.cells.has(key) || known.cells.size >= KEPT.fieldsMax) return cells;
+  known.cells.set(key, cells);
+  known.sizeBytes += KEPT.bytesPerField + 2 * key.length + cells.byteLength;
+  kept.set(block.head, known, known.sizeBytes);
+  return cells;
 }
 
 const UNKNOWN_VALUES: ColumnLayout = {
@@ -133,9 +106,19 @@ const UNKNOWN_VALUES: ColumnLayout = {
   numbers: undefined,
 };
 
-/** A column like `rest` for the rows in which this fix may give the field a value that no column has, or none. Throws DamagedBlock. */
-export function unsureColumnsOf(block: Indexed, fix: Fix, field: string): Column[] {
-  const found = unsureRowsOf(block, fix, field);
-  if (found === null) return [];
-  return [new Column(UNKNOWN_VALUES, block, (rows) => (rows === undefined ? found : mapped(rows, found)))];
+/** At most one column like `rest` for the unsure rows, and one with derived levels. Throws DamagedBlock. */
+export function standInsOf(block: Indexed, fix: Fix, field: string): Column[] {
+  const rest = block.addedColumns(fix).find(({ layout }) => layout.name === ADDED_REST);
+  if (block.revision >= REVISIONS[fix] && rest === undefined) return [];
+  let unsure: Uint16Array | undefined;
+  let levels: Uint16Array | undefined;
+  for (const cell of keptCellsOf(block, fix, field, rest)) {
+    const code = cell & 0xffff;
+    if (code === OVERFLOW) unsure ??= new Uint16Array(block.head.rows);
+    else levels ??= new Uint16Array(block.head.rows);
+    ((code === OVERFLOW ? unsure : levels) as Uint16Array)[cell >>> 16] = code;
+  }
+  const columnsOf = (layout: ColumnLayout, codes?: Uint16Array): Column[] =>
+    codes ? [new Column(layout, block, (rows) => (rows === undefined ? codes : mapped(rows, codes)))] : [];
+  return [...columnsOf(UNKNOWN_VALUES, unsure), ...columnsOf(DERIVED_LEVELS, levels)];
 }

@@ -6,7 +6,10 @@
 import { sealed } from './sections.ts';
 
 /** The revision that each fix came with. */
-export const REVISIONS = { embedded: 1 } as const;
+export const REVISIONS = { embedded: 1, corrected: 2, revised: 2 } as const;
+/** Also the key of its columns in `Contents`, and their role. */
+export type Fix = keyof typeof REVISIONS;
+export const FIXES = Object.keys(REVISIONS) as Fix[];
 export const PARSER_REVISION: number = Math.max(...Object.values(REVISIONS));
 
 export const isOutdated = ({ revision }: { readonly revision: number }): boolean =>

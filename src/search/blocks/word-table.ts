@@ -48,7 +48,9 @@ export interface Locations {
   readonly pages: number;
 }
 
-export const pageBit = (page: number): number => 1 << (page % PAGES);
+/** The number of a page that is in no file. It may have any word that some page has. */
+export const ANY_PAGE = -1;
+export const pageBit = (page: number): number => (page === ANY_PAGE ? -1 : 1 << (page % PAGES));
 export const pageLocation = (page: number): number => PARTS + (page % PAGES);
 
 const NOWHERE: Locations = { parts: [], pages: 0 };

@@ -19,12 +19,14 @@ const RESERVED = new RegExp(
   String.raw`^(?:${SOURCE_NAMES.join('|')}|level|time|message|msg|log|headers|attributes|resource|k8s|dlog)(?=\.|$)`,
 );
 
+export const isReserved = (name: string): boolean => RESERVED.test(name);
+
 /** The names of internal fields begin with \0. */
 export const mayBeEmbedded = (field: string): boolean =>
   field !== '' && field[0] !== '\0' && !RESERVED.test(field);
 
 /** Doubles the backslash of each escape that could give a new word, such as `\u00eb` or `\nat`. The value then has it as written. */
-function withWordsKept(text: string): string {
+export function withWordsKept(text: string): string {
   if (!text.includes('\\')) return text;
   return text.replace(/\\(.)/g, (written, letter: string, at: number) => {
     const changesWord = letter === 'u' || ('bfnrt'.includes(letter) && isLetterAt(text, at + 2));

@@ -1,5 +1,6 @@
 // A record as queries see it: its fields, the level, service, message and time among them, and its source.
 import type { Level } from '../../contract/search.ts';
+import { correctedIn, mayBeCorrected } from './corrected.ts';
 import { embeddedIn, mayBeEmbedded, NO_FIELDS } from './embedded.ts';
 import type { Fields } from './json.ts';
 import { PUSHED_LABEL, PUSHED_METADATA } from './labels.ts';
@@ -9,6 +10,9 @@ import { isOfShipper, SHIPPED_LABELS, type Wrapping } from './wrappings.ts';
 export interface Entry extends Fields {
   level: Level | null;
   service: string | null;
+  /** These two lack the corrections of revised.ts. The index shares their columns with earlier versions. */
+  formerLevel: Level | null;
+  formerService: string | null;
   message: string;
   timeMs: number;
   /** The time of an entry that was pushed through Loki's API, in nanoseconds. */
@@ -26,6 +30,11 @@ export interface Entry extends Fields {
   lineTo: number;
   /** The field that was recognized as the time, or -1. Words are not searched in it: it differs in each line, and would double the index. */
   timeField: number;
+  /** The end of the message that is the application's line, if that is neither JSON nor logfmt. Otherwise empty. */
+  prose: string;
+  /** The fields that logfmt.ts has found in that line. */
+  pairsFrom: number;
+  pairsTo: number;
   /** The layers that are in no field as they were written, such as logfmt. The index has all their words. */
   readonly textLines: string[];
   /** The same for JSON, of which the index has only the values. */
@@ -38,8 +47,8 @@ export interface Entry extends Fields {
 export const CRITICAL_FIELD = '\0critical';
 
 /** Whether a fatal line calls itself critical, which Loki tells apart. */
-export function isCritical({ level, values, line }: Entry): boolean {
-  if (level !== 'fatal') return false;
+export function isCritical({ formerLevel, values, line }: Entry): boolean {
+  if (formerLevel !== 'fatal') return false;
   const word =
     values.find((value) => /^(?:critical|fatal)$/i.test(value)) ?? /\b(?:critical|fatal)\b/i.exec(line)?.[0];
   return word?.toLowerCase() === 'critical';
@@ -51,7 +60,7 @@ export const isEnvelope = ({ names, wrapping, lineFrom, lineTo }: Entry, field: 
 
 const OWN = '\0own.';
 
-/** The field that gives the same values, but no embedded ones. */
+/** The field that gives the same values, but no embedded or corrected ones. */
 export const ownField = (field: string): string => (mayBeEmbedded(field) ? OWN + field : field);
 
 /**
@@ -91,6 +100,42 @@ export function embeddedOf(entry: Entry, hasMessage?: boolean): Fields {
   return latest.fields;
 }
 
+/** As `latest`. */
+let latestCorrected: { readonly entry: Entry | null; readonly fields: Fields } = {
+  entry: null,
+  fields: NO_FIELDS,
+};
+
+/** Its corrected fields (pairs.ts). Each hides the entry's own fields with exactly its name. */
+export function correctedOf(entry: Entry): Fields {
+  if (latestCorrected.entry === entry) return latestCorrected.fields;
+  if (!mayBeCorrected(entry)) return NO_FIELDS;
+  latestCorrected = { entry, fields: correctedIn(entry, embeddedOf(entry)) };
+  return latestCorrected.fields;
+}
+
+/** A field as a query sees it. `field` is its place in the entry, or -1 if a fix of the parser adds it. */
+export type VisibleField = readonly [name: string, value: string, field: number];
+
+function shownAt({ names, values, service, formerService }: Entry, field: number): string {
+  const value = values[field] as string;
+  return names[field] === 'service' && value === formerService ? (service as string) : value;
+}
+
+/** A corrected field takes the place of the first one that it hides. */
+export function visibleFieldsOf(entry: Entry): VisibleField[] {
+  const corrected = correctedOf(entry);
+  const left = Map.groupBy(
+    corrected.names.map((name, at): VisibleField => [name, corrected.values[at] as string, -1]),
+    ([name]) => name,
+  );
+  const own = entry.names.flatMap((name, field): VisibleField[] =>
+    left.has(name) ? (left.get(name) as VisibleField[]).splice(0) : [[name, shownAt(entry, field), field]],
+  );
+  const embedded = visibleEmbeddedOf(entry).map(([name, value]): VisibleField => [name, value, -1]);
+  return [...own, ...[...left.values()].flat(), ...embedded];
+}
+
 /** The embedded fields that a query sees. */
 export function visibleEmbeddedOf(entry: Entry): [name: string, value: string][] {
   const { names, values } = embeddedOf(entry);
@@ -112,14 +157,21 @@ export function readerOf(field: string): (entry: Entry) => readonly string[] {
 function storedReaderOf(field: string): (entry: Entry) => readonly string[] {
   const readOwn = ownReaderOf(field);
   if (!mayBeEmbedded(field)) return readOwn;
+  const others = namesFor(field).filter((name) => name !== field);
   return (entry) => {
+    const corrected = correctedOf(entry);
+    if (corrected.names.includes(field))
+      return [
+        ...entry.values.filter((_, at) => others.includes(entry.names[at] as string)),
+        ...corrected.values.filter((_, at) => corrected.names[at] === field),
+      ];
     const own = readOwn(entry);
     const { names, values } = own.length > 0 ? NO_FIELDS : embeddedOf(entry);
     return names.length === 0 ? own : values.filter((_, at) => names[at] === field);
   };
 }
 
-/** The same without embedded fields, for what the text of a message must not decide. */
+/** The same without embedded and corrected fields, for what the text of a message must not decide. */
 export function ownReaderOf(field: string): (entry: Entry) => readonly string[] {
   if (field === 'level') return ({ level }) => (level === null ? [] : [level]);
   if (field === 'service') return ({ service }) => (service === null ? [] : [service]);

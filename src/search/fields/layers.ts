@@ -42,7 +42,9 @@ export const contextOf = (recordMs: number, reading: Reading, headers: Headers |
     names: [],
     values: [],
     level: null,
+    formerLevel: null,
     service: null,
+    formerService: null,
     message: '',
     timeMs: recordMs,
     nanos: null,
@@ -54,6 +56,9 @@ export const contextOf = (recordMs: number, reading: Reading, headers: Headers |
     lineFrom: 0,
     lineTo: 0,
     timeField: -1,
+    prose: '',
+    pairsFrom: 0,
+    pairsTo: 0,
     textLines: [],
     jsonLines: [],
   },
@@ -105,12 +110,16 @@ export function addLayer(line: string, context: Context): Layer {
   const prefix = own === null && !context.isQuoted && context.layers < LAYERS_MAX ? prefixOf(line) : null;
   if (prefix !== null) return addPrefixed(line, prefix, context);
   context.expectsRuntime = false;
-  if (addLogfmtFields(line, entry) && own === null) {
+  const isLogfmt = addLogfmtFields(line, entry);
+  if (isLogfmt && own === null) {
     entry.textLines.push(line);
     if (isWholeLine(line, from, entry)) entry.syntax = 'logfmt';
     return recognize(rolesOf(entry, from, context), context);
   }
   if (context.isQuoted) return 'text';
+  if (!isLogfmt) entry.prose = line;
+  entry.pairsFrom = from;
+  entry.pairsTo = entry.names.length;
   const isNearlyLogfmt = own === null && beginsWithPair(line);
   const pairs = rolesOf(entry, from, context, !isNearlyLogfmt);
   const match = own ?? formatOf(line);
@@ -120,6 +129,7 @@ export function addLayer(line: string, context: Context): Layer {
   takeService(match.groups, context);
   if (!match.groups.message) return 'text';
   entry.message = match.groups.message;
+  if (!isLogfmt) entry.prose = entry.message;
   entry.names.push('line');
   entry.values.push(line);
   return 'message';
@@ -280,6 +290,8 @@ function unwrap({ messageField: field, level, isTransport }: Roles, context: Con
     entry.values.splice(field, 1);
     if (entry.timeField > field) entry.timeField -= 1;
     if (entry.lineFrom > field) entry.lineFrom -= 1;
+    if (entry.pairsFrom > field) entry.pairsFrom -= 1;
+    if (entry.pairsTo > field) entry.pairsTo -= 1;
   } else if (layer !== 'message') {
     entry.message = line;
     entry.values[field] = line;

@@ -1,10 +1,12 @@
 // Makes the entry of a record, for each form in which one is stored.
+
 import { withoutColours } from './colours.ts';
 import type { Entry } from './entry.ts';
 import { type Headers, isPushedName } from './labels.ts';
 import { addLayer, addMessage, contextOf, recognize, takeLine } from './layers.ts';
 import type { Origin } from './origin.ts';
 import { type Reading, USUAL_READING } from './reading.ts';
+import { revise } from './revised.ts';
 import { NO_RANK } from './roles.ts';
 import { EXTRACTED, firstName, isExtracted, isSourceField, valueIn } from './source.ts';
 import { levelWithTrace } from './traces.ts';
@@ -79,12 +81,16 @@ function finished(entry: Entry, headers: Headers | null): Entry {
     if (!(isSourceField(name) ? isExtracted(source, name) : isPushedName(name))) continue;
     if (field >= entry.lineFrom || values[field] !== valueIn(source, name)) names[field] = name + EXTRACTED;
   }
-  if (headers === null) return entry;
-  names.push(...headers.names);
-  values.push(...headers.values);
-  if (headers.nanos === null) return entry;
+  if (headers !== null) addHeaders(entry, headers);
+  revise(entry);
+  return entry;
+}
+
+function addHeaders(entry: Entry, headers: Headers): void {
+  entry.names.push(...headers.names);
+  entry.values.push(...headers.values);
+  if (headers.nanos === null) return;
   entry.nanos = headers.nanos;
   entry.timeMs = Number(headers.nanos.slice(0, -NANOS_PER_MS_DIGITS));
   entry.level = headers.level ?? entry.level;
-  return entry;
 }

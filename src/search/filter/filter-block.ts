@@ -3,6 +3,7 @@
 import type { OpenBlock } from '../blocks/block.ts';
 import type { Column } from '../blocks/column.ts';
 import { type ColumnLayout, FIRST_ENTRY, OVERFLOW, type PageLayout } from '../blocks/layout.ts';
+import { hasWords } from '../blocks/signs.ts';
 import { mayContain, mayPlaceholderHide } from '../blocks/trigrams.ts';
 import { addMapped, isZero } from '../blocks/vectors.ts';
 import { pageBit } from '../blocks/word-table.ts';
@@ -50,12 +51,6 @@ function hiddenIn(block: OpenBlock, words: readonly Word[]): Parts {
   }
   return common;
 }
-
-export const hasWords = (block: OpenBlock, words: readonly Word[]): boolean =>
-  words.every(({ hash }) => {
-    const { parts, pages } = block.locationsOf(hash);
-    return pages !== 0 || parts?.length !== 0;
-  });
 
 /** For records with all these words, if one is in no dictionary and in few parts, as an id is. Otherwise null. */
 export function filterRare(block: OpenBlock, words: readonly Word[]): MatchMask | null {

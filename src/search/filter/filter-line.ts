@@ -3,6 +3,7 @@
 import { isField, type OpenBlock } from '../blocks/block.ts';
 import type { Column } from '../blocks/column.ts';
 import { ESCAPED_CONTROLS, type Spelling } from '../blocks/forms.ts';
+import { hasWords } from '../blocks/signs.ts';
 import { addMapped, isZero } from '../blocks/vectors.ts';
 import { pageBit } from '../blocks/word-table.ts';
 import { EXTRACTED } from '../fields/source.ts';
@@ -12,7 +13,6 @@ import {
   type BlockFilter,
   filterColumns,
   filterPresent,
-  hasWords,
   type Probe,
   pagesWithWords,
 } from './filter-block.ts';

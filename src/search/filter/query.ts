@@ -5,7 +5,9 @@ import { remembered } from '../../lib/bounded-cache.ts';
 import { isField } from '../blocks/block.ts';
 import type { Column } from '../blocks/column.ts';
 import type { Role } from '../blocks/layout.ts';
-import { type Entry, embeddedOf, namesFor, readerOf } from '../fields/entry.ts';
+import { FIXES } from '../blocks/revision.ts';
+import { hasWords } from '../blocks/signs.ts';
+import { correctedOf, type Entry, embeddedOf, namesFor, readerOf } from '../fields/entry.ts';
 import { LazyEntry } from '../fields/lazy-entry.ts';
 import type { Origin } from '../fields/origin.ts';
 import { mayBeTime } from '../fields/roles.ts';
@@ -18,14 +20,7 @@ import { allOf, anyOf, MAYBE, type Prefilter } from '../records/prefilter.ts';
 import type { Records } from '../records/records.ts';
 import { fold, type Word } from '../words.ts';
 import { CAUSE_FIELD, CAUSES } from './causes.ts';
-import {
-  type BlockFilter,
-  filterColumns,
-  filterPresent,
-  filterRare,
-  hasWords,
-  type Probe,
-} from './filter-block.ts';
+import { type BlockFilter, filterColumns, filterPresent, filterRare, type Probe } from './filter-block.ts';
 import { filterWithinValues } from './filter-line.ts';
 import { filterLines } from './filter-spanning.ts';
 import { allLeaves, fragmentsOf, NO_TERMS } from './index-terms.ts';
@@ -258,16 +253,20 @@ function inField(field: string, term: Term, value: ValueTest): Part {
     const isChild = (name: string): boolean => parents.some((one) => name.startsWith(one));
     const mayBeChild = ({ layout }: Column): boolean =>
       layout.role === 'rest' || (isField(layout) && isChild(layout.name));
-    const isEmbeddedChild = (name: string): boolean => name.startsWith(`${field}.`);
+    const isAddedChild = (name: string): boolean => name.startsWith(`${field}.`);
     return {
       matches: (entry) =>
-        matches(entry) || entry.names.some(isChild) || embeddedOf(entry).names.some(isEmbeddedChild),
+        matches(entry) ||
+        entry.names.some(isChild) ||
+        [correctedOf(entry), embeddedOf(entry)].some(({ names }) => names.some(isAddedChild)),
       prefilter: MAYBE,
       filterBlock: (filter) =>
         filterPresent(filter, [
           ...filter.block.columnsOf(field),
           ...filter.block.columns.filter(mayBeChild),
-          ...filter.block.addedColumns('embedded').filter(({ layout }) => isEmbeddedChild(layout.name)),
+          ...FIXES.flatMap((fix) => filter.block.addedColumns(fix)).filter(({ layout }) =>
+            isAddedChild(layout.name),
+          ),
         ]),
       words: [],
     };

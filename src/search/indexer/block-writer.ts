@@ -20,7 +20,7 @@ import { writeTimes } from '../blocks/times.ts';
 import { PARTS } from '../blocks/word-table.ts';
 import { ByteView } from '../byte-view.ts';
 import { withoutColours } from '../fields/colours.ts';
-import { CRITICAL_FIELD, type Entry, isCritical } from '../fields/entry.ts';
+import { CRITICAL_FIELD, correctedOf, type Entry, isCritical } from '../fields/entry.ts';
 import type { Origin } from '../fields/origin.ts';
 import type { Records } from '../records/records.ts';
 import { hasLongWord } from '../words.ts';
@@ -148,6 +148,7 @@ export class BlockWriter {
       records.plainBytesAt(recordIndex),
     );
     this.#fields.add(entry, this.#row);
+    this.#fields.addCorrected(correctedOf(entry));
     this.#addNotes(entry, records, recordIndex);
     return entry.source === null ? [] : this.#sources.add(entry.source, this.#row);
   }
@@ -167,6 +168,10 @@ export class BlockWriter {
     if (shape !== null && this.#fields.addShaped(shape, this.#page)) return rest;
     entry ??= records.lineEntryAt(recordIndex);
     this.#fields.addLine(entry, origin);
+    // A corrected field also has the origin's values of its name, which this entry lacks.
+    const corrected = correctedOf(entry);
+    const isInOrigin = corrected.names.some((name) => origin.names.includes(name));
+    this.#fields.addCorrected(isInOrigin ? correctedOf(records.entryAt(recordIndex)) : corrected);
     this.#addNotes(entry, records, recordIndex);
     if (shape === null && !records.hasPattern) learnShape(origin, entry);
     return rest;
@@ -188,7 +193,7 @@ export class BlockWriter {
   #addNotes(entry: Entry, records: Records, recordIndex: number): void {
     const line = withoutColours(entry.line);
     if (hasLongWord(line, entry.names)) this.#terms.addLongWord(Buffer.from(line), this.#row);
-    if (entry.level === 'fatal' && isCritical(records.entryAt(recordIndex)))
+    if (entry.formerLevel === 'fatal' && isCritical(records.entryAt(recordIndex)))
       this.#fields.addRecognized(CRITICAL_FIELD, 'critical');
   }
 
@@ -214,6 +219,13 @@ export class BlockWriter {
     const keys = [this.#sources.baseOf(rows)?.codes ?? new Uint16Array(rows)];
     const columns = yield* this.#fields.finish('others', sections, rows, this.#sources.baseOf(rows), keys);
     const embedded = yield* this.#fields.finish('embedded', sections, rows, this.#sources.baseOf(rows), keys);
+    const corrected = yield* this.#fields.finish(
+      'corrected',
+      sections,
+      rows,
+      this.#sources.baseOf(rows),
+      keys,
+    );
     const lineBytes = this.#lineBytes.subarray(0, rows);
     const sources = yield* this.#sources.finish(sections, rows, this.#sizes.pageBytes);
     const lineSizes = planesOf(lineBytes, LINE_BYTES_MAX + 1, sections);
@@ -221,6 +233,7 @@ export class BlockWriter {
     const overflowTrigrams = sections.add(terms.overflowTrigrams.set, 'text');
     const times = writeTimes(this.#timesMs, this.#parts, sections);
     const level = yield* this.#fields.finish('level', sections, rows, null, keys);
+    const revised = yield* this.#fields.finish('revised', sections, rows, null, keys);
     const summary = writeSummary({ keys, timesMs: this.#timesMs, lineBytes }, sections);
     const contents: Contents = {
       sources,
@@ -234,6 +247,8 @@ export class BlockWriter {
       summary,
       hasAnchors: true,
       embedded,
+      corrected,
+      revised,
     };
     yield;
     const [contentsAt, contentsStoredBytes, contentsPlainBytes] = sections.add(

@@ -5,7 +5,8 @@ import { hashOfName, type OpenBlock } from '../blocks/block.ts';
 import { type Base, CodesWriter } from '../blocks/codes.ts';
 import { formOf, spellingOf } from '../blocks/forms.ts';
 import { type ColumnLayout, type Envelope, OVERFLOW, type Role, type Sizes } from '../blocks/layout.ts';
-import { ADDED_REST, FIXES } from '../blocks/outdated.ts';
+import { ADDED_REST } from '../blocks/outdated.ts';
+import { FIXES, type Fix } from '../blocks/revision.ts';
 import type { SectionWriter } from '../blocks/sections.ts';
 import type { ByteView } from '../byte-view.ts';
 import { type Entry, embeddedOf, isEnvelope } from '../fields/entry.ts';
@@ -20,11 +21,11 @@ import { framesOf } from './frames.ts';
 import { holeBounds, type Shape } from './shapes.ts';
 
 /** The limits of one dictionary before compression, and of all columns after it, as shares of the size of the records. */
-const SHARES = { dictionary: 1 / 4, columns: 1 / 16, embedded: 1 / 32 } as const;
+const SHARES = { dictionary: 1 / 4, columns: 1 / 16, added: 1 / 32 } as const;
 /** A column is common if at least one record in so many has it. */
 const COMMON_RARITY_MAX = 4;
-/** Times `Sizes.columns`. Embedded fields have a separate limit, so they take no column from other fields. */
-const EMBEDDED_COLUMNS_SHARE = 1 / 4;
+/** Times `Sizes.columns`. The fields of each fix have a separate limit, so they take no column from other fields. */
+const ADDED_COLUMNS_SHARE = 1 / 4;
 const SMALL_BYTES_PER_ROW = 1 / 64;
 const COMPACT_TIME_CHARACTERS = '0123456789-T:.Z';
 
@@ -48,10 +49,12 @@ function envelopeAt(entry: Entry, field: number, isMessage: boolean): Envelope {
   return isEnvelope(entry, field) ? 'all' : 'some';
 }
 
-type Group = 'level' | 'embedded' | 'others';
+type Group = 'level' | Fix | 'others';
+
+const isAdded = (role: Role): role is Fix => (FIXES as Role[]).includes(role);
 
 function groupOf({ name, role }: ColumnWriter): Group {
-  if (role === 'embedded') return role;
+  if (isAdded(role)) return role;
   return role === 'recognized' && name === 'level' ? 'level' : 'others';
 }
 
@@ -63,6 +66,8 @@ export class FieldsWriter {
   readonly #named: Record<Role, Map<string, ColumnWriter>> = {
     field: new Map(),
     embedded: new Map(),
+    corrected: new Map(),
+    revised: new Map(),
     message: new Map(),
     time: new Map(),
     recognized: new Map(),
@@ -77,7 +82,12 @@ export class FieldsWriter {
   #row = -1;
   /** The latest row with a field that got no column. */
   #restRow = -1;
-  #embeddedColumns = 0;
+  readonly #counts: Record<Fix | 'others', number> = {
+    embedded: 0,
+    corrected: 0,
+    revised: 0,
+    others: 0,
+  };
   cells = 0;
   /** See `BlockWriter.follow`. */
   previousColumns: readonly ColumnLayout[] = [];
@@ -182,7 +192,7 @@ export class FieldsWriter {
   }
 
   #addEntry(entry: Entry, messageField: number, isMessageLost: boolean): void {
-    const { names, values, timeField, level, service, message } = entry;
+    const { names, values, timeField, level, formerLevel, service, formerService, message } = entry;
     this.cells += names.length;
     let hasMessage = false;
     for (let field = 0; field < names.length; field += 1) {
@@ -197,25 +207,33 @@ export class FieldsWriter {
       hasMessage ||= column?.role === 'message';
     }
     if (isMessageLost || (messageField >= 0 && !hasMessage)) this.addToRest('message', Buffer.from(message));
-    this.#addEmbedded(embeddedOf(entry, isMessageLost || messageField >= 0));
+    this.#addFixed('embedded', embeddedOf(entry, isMessageLost || messageField >= 0));
     const frames = framesOf(entry);
     for (const frame of frames) this.#addText('', 'frame', frame);
-    this.addRecognized('level', level);
-    if (entry.source?.names.service === undefined) this.addRecognized('service', service);
+    this.addRecognized('level', formerLevel);
+    if (entry.source?.names.service === undefined) this.addRecognized('service', formerService);
+    if (level !== formerLevel) this.#columnOf('level', 'revised')?.addText(level as string, this.#row);
+    if (service !== formerService)
+      this.#columnOf('service', 'revised')?.addText(service as string, this.#row);
     this.addRecognized('form', formOf(entry));
     if (this.#restRow !== this.#row)
       this.addRecognized('spelling', spellingOf(entry, hasMessage, frames.length > 0));
   }
 
-  #addEmbedded({ names, values }: Fields): void {
+  /** To the current row. */
+  addCorrected(fields: Fields): void {
+    this.#addFixed('corrected', fields);
+  }
+
+  #addFixed(fix: Fix, { names, values }: Fields): void {
     let isComplete = true;
     for (let field = 0; field < names.length; field += 1) {
-      const column = this.#columnOf(names[field] as string, 'embedded');
+      const column = this.#columnOf(names[field] as string, fix);
       column?.addText(values[field] as string, this.#row);
       if (column === null) isComplete = false;
       else this.cells += 1;
     }
-    if (!isComplete) this.#columnOf(ADDED_REST, 'embedded')?.addCode(OVERFLOW, this.#row);
+    if (!isComplete) this.#columnOf(ADDED_REST, fix)?.addCode(OVERFLOW, this.#row);
   }
 
   /** Adds a value to the current row, at most once for each name. */
@@ -291,7 +309,7 @@ export class FieldsWriter {
     }
     if (column !== null) return column;
     if (!this.#hasRoomFor(name, role, repeats)) return null;
-    if (role === 'embedded') this.#embeddedColumns += 1;
+    this.#counts[isAdded(role) ? role : 'others'] += 1;
     // A copy, since a slice keeps its whole line in memory.
     column = new ColumnWriter(structuredClone(name), role, this.#terms, this.#sizes.blockBytes);
     if (last === null && this.#hadPlaceholders(name, role)) column.usePlaceholders();
@@ -304,10 +322,10 @@ export class FieldsWriter {
   #hasRoomFor(name: string, role: Role, repeats: number): boolean {
     // A block has only a few columns of these kinds.
     if (role === 'recognized' || role === 'frame' || role === 'rest') return true;
-    if (role === 'embedded' && name === ADDED_REST) return true;
+    if (role === 'revised' || (isAdded(role) && name === ADDED_REST)) return true;
     if (repeats >= this.#sizes.repeats) return false;
-    if (role === 'embedded') return this.#embeddedColumns < EMBEDDED_COLUMNS_SHARE * this.#sizes.columns;
-    return this.#columns.length - this.#embeddedColumns < this.#sizes.columns;
+    if (isAdded(role)) return this.#counts[role] < ADDED_COLUMNS_SHARE * this.#sizes.columns;
+    return this.#counts.others < this.#sizes.columns;
   }
 
   #hadPlaceholders(name: string, role: Role): boolean {
@@ -324,12 +342,16 @@ export class FieldsWriter {
     }
   }
 
-  /** Embedded fields have a separate budget, so other fields give up no value for them. */
+  /** The fields of each fix have a separate budget, so other fields give up no value for them. */
   *fit(budgetBytes: number): Steps<void> {
-    const embedded = this.#columns.filter(({ role }) => role === 'embedded');
-    const others = this.#columns.filter(({ role }) => role !== 'embedded');
-    yield* this.#fit(others, budgetBytes, SHARES.columns);
-    yield* this.#fit(embedded, budgetBytes, SHARES.embedded);
+    const groups = Object.groupBy(this.#columns, ({ role }) => (isAdded(role) ? role : 'others'));
+    yield* this.#fit(groups.others ?? [], budgetBytes, SHARES.columns);
+    for (const added of [
+      groups.embedded,
+      groups.corrected,
+      groups.revised?.filter(({ name }) => name !== 'level'),
+    ])
+      yield* this.#fit(added ?? [], budgetBytes, SHARES.added);
   }
 
   /** Gives up values until the columns are small enough, those of the largest column first. */
@@ -363,7 +385,7 @@ export class FieldsWriter {
       const { name, role, hasPlaceholders } = column;
       if (groupOf(column) !== which) continue;
       const { pages, codes, numbers } = column.finish(sections, rows, this.#sizes.pageBytes);
-      if (role === 'recognized') keys.push(codes);
+      if (role === 'recognized' || role === 'revised') keys.push(codes);
       const isCommon = COMMON_RARITY_MAX * column.uses >= rows;
       const isSmall =
         (column.uses === rows ? column.estimateBytes() : column.uses) < SMALL_BYTES_PER_ROW * rows;

@@ -1,5 +1,5 @@
 // Makes a match into what the logger needs to write its row.
-import { type Entry, isEnvelope, visibleEmbeddedOf } from '../fields/entry.ts';
+import { type Entry, isEnvelope, visibleFieldsOf } from '../fields/entry.ts';
 import type { SourceNames } from '../fields/source.ts';
 import type { Hit, Range, RowFormat, SearchRequest } from '../protocol/types.ts';
 import type { Records } from '../records/records.ts';
@@ -56,14 +56,14 @@ export const rowSourceOf = ({ source }: Entry): SourceNames | undefined =>
 
 /** Those that fit. Each repeats the names of its parents, so all may be far larger than their record. */
 function fieldsOf(entry: Entry, highlight?: Highlighter): object[] {
-  const { names, values, timeField } = entry;
+  const { timeField } = entry;
   let leftChars = FIELD_CHARS_MAX;
-  const own = names.map((name, field) => [name, values[field] as string] as const);
-  return [...own, ...visibleEmbeddedOf(entry), ...(entry.captured ?? [])].flatMap(([name, value], field) => {
+  const captured = [...(entry.captured ?? [])].map(([name, value]) => [name, value, -1] as const);
+  return [...visibleFieldsOf(entry), ...captured].flatMap(([name, value, field]) => {
     if (name.length + value.length > leftChars) return [];
     leftChars -= name.length + value.length;
-    const highlights = field === timeField ? undefined : highlight?.(value, name);
-    const envelope = (field < own.length && isEnvelope(entry, field)) || undefined;
+    const highlights = field >= 0 && field === timeField ? undefined : highlight?.(value, name);
+    const envelope = (field >= 0 && isEnvelope(entry, field)) || undefined;
     return { name: name.toWellFormed(), value: value.toWellFormed(), highlights, envelope };
   });
 }

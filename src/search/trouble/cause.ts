@@ -118,7 +118,7 @@ function withReportsJoined(lines: readonly Line[]): Line[] {
   let isOpen = false;
   for (const line of lines) {
     const head = joined.at(-1);
-    if (head && isOpen && line.level === null && line.timeMs - head.timeMs <= AT_ONCE_MS)
+    if (head && isOpen && !line.statesLevel && line.timeMs - head.timeMs <= AT_ONCE_MS)
       joined[joined.length - 1] = { ...head, text: clipped(`${head.text} ${line.text}`.trim()) };
     else {
       joined.push(line);
@@ -145,9 +145,9 @@ function mostTellingOf(burst: readonly Line[]): Line {
  * has failed, right after that step has said why.
  */
 function leadingTo(error: Line, lines: readonly Line[]): Line[] {
-  const isNear = ({ level, timeMs }: Line): boolean =>
-    level === null
-      ? error.level === null && error.timeMs - timeMs <= AT_ONCE_MS
+  const isNear = ({ statesLevel, timeMs }: Line): boolean =>
+    !statesLevel
+      ? !error.statesLevel && error.timeMs - timeMs <= AT_ONCE_MS
       : error.timeMs - timeMs <= BURST_MS;
   return lines
     .slice(0, lines.indexOf(error))
@@ -177,7 +177,7 @@ export function crashCauseOf(written: readonly Line[]): Cause | null {
   const before = weightOf(best) === WEIGHT.error ? leadingTo(best, notable) : [];
   const other = best === lastError ? burst.findLast(({ text }) => text !== best.text) : lastError;
   // Without a level, the words alone have chosen, and the fatal line may have none of them.
-  const ending = best.level === null ? lastWords.at(-1) : undefined;
+  const ending = best.statesLevel ? undefined : lastWords.at(-1);
   return causeOfAll(
     [best, ...before, other, ending].filter((line) => line !== undefined),
     best,

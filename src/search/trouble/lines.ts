@@ -34,6 +34,8 @@ const KEPT_READERS = KEPT_FIELDS.map((name) => ({ name, read: ownReaderOf(name) 
 export interface Line {
   readonly timeMs: number;
   readonly level: Level | null;
+  /** False if it has no level, or only the one that its wording implies (fields/failures.ts). */
+  readonly statesLevel: boolean;
   /** The message with its exception or error field, on one line, without its time, its logger and stack frames. */
   readonly text: string;
   /** That exception or error field, or empty. */
@@ -151,6 +153,7 @@ export function lineOf(range: Range, entry: Entry, records: Records, recordIndex
   return {
     timeMs: entry.timeMs,
     level: entry.level,
+    statesLevel: entry.formerLevel !== null,
     text,
     error,
     hasTrace: EXCEPTION_NAME.test(error),

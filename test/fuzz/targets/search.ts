@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import * as fc from 'fast-check';
 import { LoggerError } from '../../../src/errors.ts';
 import { queryWithGroupsOf } from '../../../src/search/filter/named-groups.ts';
+import { FAILING_LINES } from '../../support/failing-lines.ts';
 import { FORMAT_LINES } from '../../support/format-lines.ts';
 import { compareReaders, jsonText } from '../../support/json-fields.ts';
 import { indexed } from '../../support/search-block.ts';
@@ -16,6 +17,9 @@ const LINES = [
   'time=2026-01-31T12:00:00Z level=error service=cart msg="timed \\"out\\"" a.b=1.5',
   '2026-01-31T12:00:00.1Z stdout F 2026-01-31 12:00:00,000 \u001b[31mERROR\u001b[0m ask timed out',
   'warn: ask {"a":{"b":[1.5,"timed\\nout \\u0061sk"]},"service":"cart"} {"a.b":"\\"out\\""}',
+  `INFO ask Order(n=7, a.b='timed out', to=To(a.b="out", n=1.5)) service=cart, größe=[1, 2].`,
+  '\u001b[?25l\u001b]8;;http://a\u001b\\WARN\u001b]8;;\u0007 timed out',
+  ...FAILING_LINES,
   ...Object.values(FORMAT_LINES).map(([line]) => line),
 ];
 const TERMS = [
@@ -65,7 +69,7 @@ export const search = target({
       // A part of the line itself: pasted, in quotes, or as the value of a field.
       fc.record({ from: fc.nat(20), count: fc.nat(12), form: fc.nat(2) }),
     ),
-    line: fc.oneof(fc.nat(4), fc.nat(LINES.length - 1)),
+    line: fc.oneof(fc.nat(6), fc.nat(LINES.length - 1)),
     damages: fc.array(byteDamage, { maxLength: 3 }),
   }),
   open: pure(({ text, line, damages }) => {

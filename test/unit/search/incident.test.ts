@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
 import { SearchRun } from '../../../src/api/search/run.ts';
-import { embeddedOf, readerOf } from '../../../src/search/fields/entry.ts';
+import { correctedOf, embeddedOf, readerOf } from '../../../src/search/fields/entry.ts';
 import { decodeCursor, topicTagOf } from '../../../src/search/index.ts';
 import { ALWAYS, history, live, loggerOf, NEVER, RUNS, searched } from '../../support/search-engine.ts';
 import { ModelTopic, START_MS } from '../../support/search-model.ts';
@@ -392,6 +392,7 @@ describe('statistics', () => {
             'message',
             ...records.flatMap(({ entry }) => [
               ...entry.names,
+              ...correctedOf(entry).names,
               ...embeddedOf(entry).names,
               ...Object.keys(entry.source?.names ?? {}),
             ]),

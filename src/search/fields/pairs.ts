@@ -1,0 +1,187 @@
+// The pairs within a line of text as a person reads them, as in `stored Order(id=7, city='oslo')`.
+//
+// logfmt.ts takes everything up to the next space as a value, and finds no pair after a bracket. Its fields stay in the entry, because
+// the index shares their columns with earlier versions. The *corrected* fields replace them for a query that names one. Each word of a
+// corrected value is a word of the message. The index relies on that: see blocks/outdated.ts.
+
+import { withWordsKept } from './embedded.ts';
+import { closingQuote, unquoted } from './json.ts';
+
+export interface Pair {
+  readonly name: string;
+  /** Null if logfmt.ts reads it correctly. */
+  readonly value: string | null;
+  /** It follows a space or begins the line, so logfmt.ts has it too. */
+  readonly isSpaced: boolean;
+}
+
+const AFTER_PUNCTUATION = String.raw`(?<=[([{,;][\0- ]?[\w.@/\ufffd-]{1,128}=)`;
+/** It has no bracket, quotation mark or other pair, and does not end with punctuation. */
+const PLAIN_VALUE = String.raw`[^\0- '"()[\]{}=]*={0,2}(?<![,;.:])(?:[\0- ]|$)`;
+
+/** Matches the equals sign of each pair that may be corrected, also where the index has replaced words by placeholders. */
+export const PUNCTUATED_PAIR = new RegExp(`=(?:${AFTER_PUNCTUATION}|(?!"|${PLAIN_VALUE}))`);
+const PUNCTUATED_HERE = new RegExp(PUNCTUATED_PAIR, 'y');
+
+/** Each value is scanned by itself, also within another. */
+const VALUE_CHARS_MAX = 512;
+const PAIRS_MAX = 256;
+const KEY_CHARS_MAX = 128;
+const NUMBER = /^-?[\d.]+$/;
+
+const [SPACE, QUOTE, APOSTROPHE, EQUALS] = [0x20, 0x22, 0x27, 0x3d];
+const ASCII = 0x80;
+
+// Tables by character code. Each text line with a pair comes through here, and a regular expression for each word took twice as long.
+const tableOf = (...kinds: RegExp[]): Uint8Array =>
+  Uint8Array.from(
+    { length: ASCII },
+    (_, code) => 1 + kinds.findIndex((kind) => kind.test(String.fromCharCode(code))),
+  );
+const [OPENS, CLOSES, SEPARATES] = [1, 2, 3];
+const KINDS = tableOf(/[([{]/, /[)\]}]/, /[,;]/);
+const BEGINS_KEY = 1;
+const IN_KEY = tableOf(/[\w@]/, /[./-]/);
+
+/** -1 outside of the line. */
+const codeAt = (line: string, at: number): number => (at >= 0 && at < line.length ? line.charCodeAt(at) : -1);
+const lookUp = (table: Uint8Array, code: number): number =>
+  code >= 0 && code < ASCII ? (table[code] as number) : 0;
+const kindAt = (line: string, at: number): number => lookUp(KINDS, codeAt(line, at));
+const isBlankAt = (line: string, at: number): boolean => codeAt(line, at) <= SPACE;
+
+/** Whether `key=` begins here, with a key as logfmt.ts allows it. */
+function isKeyAt(line: string, from: number): boolean {
+  let at = from;
+  while (at < from + KEY_CHARS_MAX && lookUp(IN_KEY, codeAt(line, at)) !== 0) at += 1;
+  return lookUp(IN_KEY, codeAt(line, from)) === BEGINS_KEY && codeAt(line, at) === EQUALS;
+}
+
+/** The number of open brackets after the characters [from, to). */
+function depthAfter(line: string, from: number, to: number, before: number): number {
+  let depth = before;
+  for (let at = from; at < to; at += 1) {
+    const kind = lookUp(KINDS, line.charCodeAt(at));
+    if (kind === OPENS) depth += 1;
+    else if (kind === CLOSES && depth > 0) depth -= 1;
+  }
+  return depth;
+}
+
+/** Whether nothing but punctuation is left of the word. */
+function endsWord(line: string, from: number): boolean {
+  let at = from;
+  while (at < from + 8 && (kindAt(line, at) > OPENS || line[at] === '.' || line[at] === ':')) at += 1;
+  return isBlankAt(line, at);
+}
+
+/** Where the value ends that begins at `from`, or -1 if it is too long. `inObject` allows spaces in it. */
+function valueEnd(line: string, from: number, isEnclosed: boolean, inObject: boolean): number {
+  const to = Math.min(line.length, from + VALUE_CHARS_MAX);
+  let space = -1;
+  let hasQuote = false;
+  let depth = 0;
+  for (let at = from; at < to; at += 1) {
+    const kind = kindAt(line, at);
+    if (kind === OPENS) depth += 1;
+    else if (depth > 0) depth -= Number(kind === CLOSES);
+    else if (kind === CLOSES && (isEnclosed || (at > from && endsWord(line, at)))) return at;
+    else if (kind === SEPARATES && (isBlankAt(line, at + 1) || (isEnclosed && isKeyAt(line, at + 1))))
+      return at;
+    if (line.charCodeAt(at) === QUOTE) {
+      const endsQuotation = !hasQuote && depth === 0 && at > from && endsWord(line, at + 1);
+      if (endsQuotation) return at;
+      hasQuote = true;
+    }
+    if (line.charCodeAt(at) > SPACE) continue;
+    const isFirst = space < 0;
+    if (isFirst) space = at;
+    if (depth > 0) continue;
+    // A number stays one in `(tries=3, took=5 ms)`.
+    const isNumber = isFirst && NUMBER.test(line.slice(from, at));
+    if (!inObject || isNumber || line[at - 1] === ':' || isKeyAt(line, at + 1)) return at;
+  }
+  if (depth === 0 && to === line.length && !inObject) return to;
+  // A bracket is never closed, so the first word is the value.
+  const end = space < 0 && to === line.length ? to : space;
+  return end > from && kindAt(line, end - 1) === SEPARATES ? end - 1 : end;
+}
+
+/** A full stop or a colon belongs to the sentence, unless another pair follows, as in `name=example.com. type=A`. */
+function withoutStop(line: string, from: number, end: number): number {
+  const last = line[end - 1];
+  if ((last !== '.' && last !== ':') || end - from < 2 || !isBlankAt(line, end)) return end;
+  return /[./:]/.test(line[end - 2] as string) || isKeyAt(line, end + 1) ? end : end - 1;
+}
+
+/** The apostrophe that closes a text of Python or Java, or -1. */
+function closingApostrophe(line: string, open: number): number {
+  const to = Math.min(line.length, open + VALUE_CHARS_MAX);
+  for (let at = open + 1; at < to; at += 1)
+    if (line.charCodeAt(at) === APOSTROPHE && (kindAt(line, at + 1) > OPENS || endsWord(line, at + 1)))
+      return at;
+  return -1;
+}
+
+/** Null if there is no pair after all, as in `(a=>1)` or in the padding of Base64. `sign` is the position of the equals sign. */
+function unquotedPairAt(line: string, start: number, sign: number, depth: number): Pair | null {
+  const from = sign + 1;
+  const isSpaced = isBlankAt(line, start - 1);
+  // In `[pid=3 is ready]`, the other words are no part of the value.
+  const inObject =
+    depth > 0 &&
+    (isSpaced
+      ? kindAt(line, start - 2) === SEPARATES
+      : line.slice(from, from + VALUE_CHARS_MAX).includes(', '));
+  const end = valueEnd(line, from, depth > 0, inObject);
+  if (!isSpaced && (end <= from || '=>~'.includes(line[from] as string))) return null;
+  const value = end < 0 ? null : line.slice(from, withoutStop(line, from, end));
+  return { name: line.slice(start, sign), value, isSpaced };
+}
+
+function isPunctuated(line: string, start: number, sign: number): boolean {
+  if (!isBlankAt(line, start - 1) || kindAt(line, start - 2) === SEPARATES) return true;
+  PUNCTUATED_HERE.lastIndex = sign;
+  return PUNCTUATED_HERE.test(line);
+}
+
+/** Of one line, in their order. An object's value is the whole object, and its members are pairs too. */
+export function pairsIn(line: string): Pair[] {
+  const pairs: Pair[] = [];
+  let depth = 0;
+  let at = 0;
+  let keys = 0;
+  for (let sign = line.indexOf('='); sign >= 0 && keys < PAIRS_MAX; sign = line.indexOf('=', at)) {
+    let start = sign;
+    while (start > at && lookUp(IN_KEY, line.charCodeAt(start - 1)) !== 0) start -= 1;
+    depth = depthAfter(line, at, start, depth);
+    at = sign + 1;
+    const isSpaced = isBlankAt(line, start - 1);
+    const before = kindAt(line, start - 1);
+    if (!(isSpaced || before === OPENS || (before === SEPARATES && depth > 0)) || !isKeyAt(line, start))
+      continue;
+    keys += 1;
+    const first = codeAt(line, at);
+    const close =
+      first === QUOTE ? closingQuote(line, at) : first === APOSTROPHE ? closingApostrophe(line, at) : -1;
+    if (!isPunctuated(line, start, sign))
+      pairs.push({ name: line.slice(start, sign), value: null, isSpaced });
+    else if (close >= 0)
+      pairs.push({ name: line.slice(start, sign), value: quotedIn(line, at, close, isSpaced), isSpaced });
+    else {
+      const pair = unquotedPairAt(line, start, sign, depth);
+      if (pair !== null) pairs.push(pair);
+    }
+    at = Math.max(at, close + 1);
+  }
+  return pairs;
+}
+
+function quotedIn(line: string, open: number, close: number, isSpaced: boolean): string | null {
+  if (line.charCodeAt(open) === APOSTROPHE) return line.slice(open + 1, close);
+  if (isSpaced) return null;
+  // The parser of JSON removes colours, which would join words.
+  if (line.includes('\u001b')) return line.slice(open + 1, close);
+  const text = withWordsKept(line.slice(open, close + 1));
+  return unquoted(text, 0, text.length - 1);
+}

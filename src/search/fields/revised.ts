@@ -1,0 +1,48 @@
+// Corrects the level and the service of a text line. The index keeps the former ones too, because earlier versions share their columns.
+import type { Level } from '../../contract/search.ts';
+import { withoutEscapes } from './colours.ts';
+import type { Entry } from './entry.ts';
+import { isFailure } from './failures.ts';
+import { addLayer, contextOf } from './layers.ts';
+import { USUAL_READING } from './reading.ts';
+import { levelWithTrace } from './traces.ts';
+
+/** A line has its level near its start. */
+const ESCAPED_CHARS_MAX = 4096;
+
+/** Whether an escape sequence may hide the level of this message. */
+export const mayHideLevel = (level: Level | null, message: string): boolean =>
+  level === null && message.includes('\u001b');
+
+/** It depends on nothing else, so blocks/outdated-levels.ts can call it for the messages of the index. */
+export function revisedLevelOf(level: Level | null, message: string): Level | null {
+  if (!mayHideLevel(level, message)) return isFailure(level, message) ? 'error' : level;
+  const plain = withoutEscapes(message.slice(0, ESCAPED_CHARS_MAX));
+  const context = contextOf(0, USUAL_READING, null);
+  addLayer(plain, context);
+  const { entry } = context;
+  const found = levelWithTrace(entry.level, entry.message);
+  return entry.syntax === null && isFailure(found, entry.message) ? 'error' : found;
+}
+
+/** Each service that is corrected ends with one of these characters. */
+export const SERVICE_END = String.raw`[,;.:)\]}']`;
+const PUNCTUATED_SERVICE = new RegExp(`^(?:'([^']+)'${SERVICE_END}*|([^'([{]+?)${SERVICE_END}+)$`);
+
+/** Removes the punctuation around a service that a pair within text has given, as in `paid service=cart, id=7`. */
+function revisedServiceOf({ service, source, prose }: Entry): string | null {
+  if (service === null || source?.names.service !== undefined || !prose.includes(`=${service}`))
+    return service;
+  const [, quoted, bare] = PUNCTUATED_SERVICE.exec(service) ?? [];
+  return quoted ?? bare ?? service;
+}
+
+export function revise(entry: Entry): void {
+  entry.formerLevel = entry.level;
+  entry.formerService = entry.service;
+  if (entry.syntax !== null) return;
+  entry.service = revisedServiceOf(entry);
+  const level = revisedLevelOf(entry.level, entry.message);
+  // The index has only a message that is the value of a field.
+  if (level !== entry.level && entry.values.includes(entry.message)) entry.level = level;
+}

@@ -1,0 +1,210 @@
+// The corrections of the parser: pairs without their punctuation, and the levels of failures and of lines with a terminal's codes.
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import fc from 'fast-check';
+import { withoutColours as asShown, withoutCodes } from '../../../src/page/line.js';
+import { FieldList } from '../../../src/search/aggregate/field-list.ts';
+import { withoutEscapes } from '../../../src/search/fields/colours.ts';
+import { correctedOf, readerOf, visibleFieldsOf } from '../../../src/search/fields/entry.ts';
+import { FAILURE_SIGNS } from '../../../src/search/fields/failures.ts';
+import { entryOf } from '../../../src/search/fields/parse.ts';
+import { forRows, YES } from '../../../src/search/filter/match-mask.ts';
+import { queryOf } from '../../../src/search/filter/query.ts';
+import { Summary } from '../../../src/search/summaries/summary.ts';
+import { FAILING_LINES } from '../../support/failing-lines.ts';
+import { SEED } from '../../support/random.ts';
+import { indexed } from '../../support/search-block.ts';
+import { START_MS } from '../../support/search-model.ts';
+
+const parsed = (line) => entryOf(line, START_MS);
+const blockOf = (lines, sizes = {}) =>
+  indexed(
+    lines.map((line) => ({ value: Buffer.from(line) })),
+    sizes,
+  );
+const pairsOf = (line) =>
+  visibleFieldsOf(parsed(line))
+    .filter(([name]) => name !== 'message')
+    .map(([name, value]) => `${name}=${value}`)
+    .sort();
+
+describe('pairs within text', () => {
+  const PAIRS = {
+    'INFO stored Order(id=7, city=oslo, total=180)': ['id=7', 'city=oslo', 'total=180'],
+    'INFO stored [Order{id=9, city=oslo}]': ['id=9', 'city=oslo'],
+    'INFO stored Order[id=7,city=oslo]': ['id=7', 'city=oslo'],
+    'INFO: stored Order[tags=[a, b], m={x=1}]': ['tags=[a, b]', 'm={x=1}', 'x=1'],
+    "stored Order(id=7, city='New York', note='a, b')": ['id=7', 'city=New York', 'note=a, b'],
+    'stored Order(city=New York, to=Address(zip=1, street=Main St))': [
+      'city=New York',
+      'to=Address(zip=1, street=Main St)',
+      'zip=1',
+      'street=Main St',
+    ],
+    'stored Order(note="a, b", id=7)': ['note=a, b', 'id=7'],
+    'stored #<struct O id=7, city="oslo">': ['id=7', 'city=oslo'],
+    'login failed for user=ann, tries=3.': ['user=ann', 'tries=3'],
+    'no answer from host=db; port=5432: timed out': ['host=db', 'port=5432'],
+    'done (tries=3, took=5 ms)': ['tries=3', 'took=5'],
+    'replied "no cart with id=7" again': ['id=7'],
+    'failed (kind=Pod, name=web: not found)': ['kind=Pod', 'name=web'],
+    'worker [pid=3 is ready]': ['pid=3'],
+    'cut short Order(id=7, city=oslo, to=Address(zip=1, str': [
+      'id=7',
+      'city=oslo',
+      'to=Address(zip=1',
+      'zip=1',
+    ],
+    'sent [A(id=1), A(id=2)] id=3': ['id=1', 'id=2', 'id=3'],
+    'asked name=example.com. dir=../.. list=a,b url=/a(b) n=1': [
+      'name=example.com.',
+      'dir=../..',
+      'list=a,b',
+      'url=/a(b)',
+      'n=1',
+    ],
+    'mapped (a=>1) to (YWJjZA==)': [],
+    'ERROR failed\n  File "a.py"\n    price(currency=chosen)': [],
+    'level=info list=a,b, call=f(x=1) n=1.': ['level=info', 'list=a,b,', 'call=f(x=1)', 'n=1.'],
+  };
+  for (const [line, expected] of Object.entries(PAIRS))
+    it(JSON.stringify(line), () => assert.deepEqual(pairsOf(line), expected.toSorted()));
+
+  it(`are the values that a program has printed, seed ${SEED}`, () => {
+    const value = fc.stringMatching(/^[a-z\d]([a-z\d./:@-]{0,8}[a-z\d])?$/);
+    const members = fc.dictionary(fc.constantFrom('id', 'city', 'a.b', 'n_1'), value, { minKeys: 1 });
+    const brackets = fc.constantFrom(['Order(', ')'], ['Order{', '}'], ['[Order[', ']]'], ['(', ').']);
+    const parts = [members, brackets, fc.constantFrom(', ', ',', '; '), fc.constantFrom('', "'", '"')];
+    fc.assert(
+      fc.property(...parts, (given, [open, close], between, quote) => {
+        const pairs = Object.entries(given);
+        const printed = pairs.map(([name, one]) => `${name}=${quote}${one}${quote}`).join(between);
+        const expected = pairs.map((pair) => pair.join('=')).sort();
+        assert.deepEqual(pairsOf(`INFO stored ${open}${printed}${close} today`), expected);
+      }),
+      { seed: SEED, numRuns: 500 },
+    );
+  });
+
+  it('give the service without its punctuation', async () => {
+    const lines = [
+      'paid service=cart, n=1',
+      "paid (by app='cart') now",
+      'paid service=cart.',
+      'paid app=cart',
+    ];
+    for (const line of lines) assert.equal(parsed(line).service, 'cart', line);
+    assert.deepEqual(pairsOf(lines[0]), ['n=1', 'service=cart']);
+    for (const line of ['service=cart, n=1', '<6>service=cart, n=1'])
+      assert.equal(parsed(line).service, 'cart,');
+    using one = await blockOf(lines);
+    assert.equal(one.check(queryOf('service:=cart')), 0);
+    assert.equal(one.checkField('service'), 0);
+  });
+
+  it('hide no field of a wrapping, and no embedded one', () => {
+    const wrapped = parsed('{"id":"outer","log":"stored Order(n=1, id=7)"}');
+    assert.deepEqual(readerOf('id')(wrapped).toSorted(), ['7', 'outer']);
+    assert.deepEqual(readerOf('id')(parsed('stored Order(id=7) {"id":8}')), ['8']);
+  });
+
+  it('give no level, time or source', () => {
+    const entry = parsed('stored Pod(level=fatal, namespace_id=1,service=cart,time=1600000000)');
+    assert.partialDeepStrictEqual(entry, { level: null, service: null, timeMs: START_MS });
+    assert.deepEqual(readerOf('service_extracted')(entry), ['cart']);
+  });
+
+  it('are bounded in a long line of brackets', () => {
+    assert.equal(correctedOf(parsed(`x ${'(a=b)'.repeat(200_000)}`)).names.length, 256);
+    assert.deepEqual(correctedOf(parsed(`x ${'(a=b'.repeat(200_000)})`)).names, []);
+  });
+
+  it('that get no column are told apart by name, and from embedded fields', async () => {
+    const lines = ['x A(a=1, b=2)', 'x {"e":1,"f":2}', 'x A(c=3)', 'x A(d=3)', 'x {"c":3}'];
+    using one = await blockOf(lines, { columns: 8 });
+    assert.deepEqual(
+      ['c:3', 'd:3'].map((text) => one.check(queryOf(text), text)),
+      [2, 1],
+    );
+  });
+
+  it('are answered by the index, and by the records if they get no column', async () => {
+    const lines = ['x A(a=1, b=2)', 'x b=2', 'x A(c=3, d=4, e=5)'];
+    using one = await blockOf(lines);
+    for (const text of ['b:=2', 'b:>1', 'NOT a:1', 'b:="2)"'])
+      assert.equal(one.check(queryOf(text), text), 0);
+    assert.equal(one.checkField('b'), 0);
+    const list = new FieldList({ sample: 10 }, true);
+    const mask = forRows(lines.length, YES);
+    list.takeRows(one.block, mask);
+    assert.equal(mask.indexOf(YES), -1);
+    using narrow = await blockOf(lines, { columns: 8 });
+    assert.equal(narrow.check(queryOf('c:3')), 1);
+  });
+});
+
+describe('the level', () => {
+  for (const line of FAILING_LINES)
+    it(`is error for ${JSON.stringify(line)}`, () => {
+      assert.equal(parsed(line).level, 'error');
+      assert.ok(FAILURE_SIGNS.test(line));
+    });
+
+  const KEPT = {
+    'INFO retrying after KeyError: 3': 'info',
+    '2027-01-03 09:18:30 DEBUG ValueError: bad': 'debug',
+    '{"level":"info","msg":"KeyError: 3"}': 'info',
+    '1:M 03 Jan 2027 09:18:35.352 # Server initialized': 'warn',
+    'WARN a child crashed by signal: 9': 'warn',
+    '[DEBUG] ValueError: DEBUG is bad': 'debug',
+    '<7>KeyError: 3': 'debug',
+    '[req-7] [INFO] KeyError: 3': 'info',
+    'INFO: error: none so far': 'info',
+    'DEBUG cat: /nope: No such file or directory': 'debug',
+    'msg="KeyError: 3" n=1': null,
+    'worker1: started': null,
+    'org.shop.Cart: loaded 3 items': null,
+    'jobs.Failed: 0': null,
+    'cache: key1: not found': null,
+    'dial: tcp 10.0.0.1:80: connection refused': null,
+    'a.c:1:19: note: each undeclared identifier is reported only once': null,
+    'caught a KeyError: 3': null,
+    'LastError: none': null,
+    'ContinueOnError: false': null,
+    '    raise ValueError (bad)': null,
+    'Use of uninitialized value $x in addition (+) at a.pl line 1.': null,
+  };
+  for (const [line, level] of Object.entries(KEPT))
+    it(`stays ${level} for ${line}`, () => assert.equal(parsed(line).level, level));
+
+  it('is counted from the summary', async () => {
+    using one = await blockOf(['KeyError: 3', 'plain', 'INFO ok']);
+    const { codes, values } = Summary.of(one.block).coded('level');
+    assert.deepEqual(
+      Array.from(codes, (code) => values[code]),
+      ['error', null, 'info'],
+    );
+  });
+});
+
+describe("a terminal's codes", () => {
+  const CODES = ['\u001b[?1h\u001b=', '\u001b[?25l', '\u001b[2J\u001b[H', '\u001b(B', '\u001b]0;title\u0007'];
+  const LINK = '\u001b]8;;https://example.com\u001b\\docs\u001b]8;;\u001b\\';
+
+  it('hide no level', () => {
+    for (const code of CODES) {
+      assert.equal(parsed(`${code}WARN slow`).level, 'warn');
+      assert.equal(parsed(`${code}{"level":50,"msg":"no"}`).level, 'error');
+      assert.equal(parsed(`${code}KeyError: 3`).level, 'error');
+    }
+  });
+
+  it('are not displayed', () => {
+    for (const strip of [withoutEscapes, asShown])
+      assert.equal(strip(`${CODES.join('a')}see ${LINK}.`), 'aaaasee docs.');
+    assert.deepEqual(withoutCodes('\u001b[?25l paid \u001b=now', [[7, 11]]), {
+      text: ' paid now',
+      highlights: [[1, 5]],
+    });
+  });
+});
