@@ -308,6 +308,14 @@ test('a rebuilt block on the volume is uploaded without another read of its reco
   assert.equal(mock.callCount(), 0);
 });
 
+test('an erasure deletes outdated objects before they are rebuilt', async () => {
+  using leader = await archived(topicOf());
+  await leader.start();
+  await leader.upload({ partitions: [], erasure: 1 });
+  assert.equal(leader.engine.archiver.erasure, 1);
+  assert.equal(leader.archive.objects.size, 0);
+});
+
 test('an erasure deletes replaced objects at once', async () => {
   using leader = await archived(topicOf());
   await leader.start();

@@ -52,8 +52,8 @@ export const BUCKET_INDEX_MUTANTS = mutantsOf({
   ],
   'a block is swept while some of its records live': [
     ARCHIVER,
-    'object.to <= first',
-    'object.from < first',
+    'object.to <= first && current',
+    'object.from < first && current',
     archive,
   ],
   'a cut listing of the index counts as complete': [OBJECTS, 'left > 0', 'true', objects],
