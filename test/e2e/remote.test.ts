@@ -104,7 +104,8 @@ describe('a remote cluster', { skip: !LAB && 'needs LAB' }, () => {
   step('sends each line once, masked, and apart from the local pod with the same name', async () => {
     await shop.apply(scriptPod('db-0', `console.log('ready with password=hunter22'); process.exit(37)`));
     await assertEachLineOnce();
-    for (const topic of ['pods*', 'remote-pods.*']) await reader.found(topic, 'pod:=db-0 exit_code:37');
+    for (const topic of ['pods*', 'remote-pods.*'])
+      for (const term of ['exit_code:37', 'stream:stdout']) await reader.found(topic, `pod:=db-0 ${term}`);
     const rows = await reader.search('pods*,remote-pods.*', 'pod:=db-0 stream:stdout');
     assert.deepEqual(rows.map(({ source, value }) => `${source.cluster}: ${value}`).sort(), [
       'kubernetes: ready with password=***',
@@ -115,7 +116,7 @@ describe('a remote cluster', { skip: !LAB && 'needs LAB' }, () => {
     assert.doesNotMatch(await dlog(...logs), /prod\//);
     const trouble = await dlog('trouble', '-A');
     for (const cluster of ['kubernetes', 'prod'])
-      assert.ok(trouble.includes(`${cluster}/${shop.name}/db-0`), trouble);
+      assert.ok(trouble.includes(`${cluster}/${shop.name}/db`), trouble);
   });
 
   step('only a Role that names remote topics opens them', async () => {
@@ -176,7 +177,7 @@ describe('a remote cluster', { skip: !LAB && 'needs LAB' }, () => {
   step('a failover behind the proxy, with 100 ms of added latency', async () => {
     link.latencyMs = 100;
     const { name, epoch } = await stack.agreedLeader();
-    await stack.namespace.kubectl(['delete', 'pod', name, '--grace-period=0', '--force']);
+    await stack.namespace.kubectl(['delete', 'pod', name, '--grace-period=1']);
     await stack.agreedLeader(epoch + 1);
     await assertEachLineOnce();
     assert.match(

@@ -513,10 +513,10 @@ groups:
           runbook_url: <runbooks>/alert-sender.md
 
       - alert: DistributedLoggerRemoteClusterSilent
-        # Each collector sends a heartbeat every minute. The range bridges a failover, after which the new leader has heard nothing yet.
+        # Each collector sends a heartbeat every minute. The range keeps the alert firing while no logger leads.
         expr: |-
           time() - max by (namespace, logger_cluster, remote_cluster) (
-            max_over_time(distributed_logger_remote_cluster_heard_timestamp_seconds{<loggers>}[3m])
+            max_over_time(distributed_logger_remote_cluster_heard_timestamp_seconds{<loggers>}[90s])
           ) > 150
         for: 5m
         labels:

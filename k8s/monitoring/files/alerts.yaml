@@ -419,7 +419,7 @@ groups:
           summary: No logs arrive from the cluster {{ $labels.remote_cluster }}
         expr: |-
           time() - max by (namespace, logger_cluster, remote_cluster) (
-            max_over_time(distributed_logger_remote_cluster_heard_timestamp_seconds{job="distributed-logger",logger_cluster="distributed-logger"}[3m])
+            max_over_time(distributed_logger_remote_cluster_heard_timestamp_seconds{job="distributed-logger",logger_cluster="distributed-logger"}[90s])
           ) > 150
         for: 5m
         labels:
