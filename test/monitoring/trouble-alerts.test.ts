@@ -167,6 +167,41 @@ test('log text stays text in Slack, and --omit-cause keeps it out of Alertmanage
   assert.equal(labels.cluster, undefined);
 });
 
+test('5,000 broken workloads give a bounded and stable set of alerts, which can still end', async (t) => {
+  const { store, args, active, requests } = await setUp(t, { group_by: ['alertname'], group_interval: '1h' });
+  const stories = Array.from({ length: 5000 }, (_, at) =>
+    new PodStory(`app-${at}`, Date.now(), { namespace: `team-${at % 7}` }).exits(60, 1),
+  );
+  await store(stories);
+  const start = () => startSender(t, [...args, '--limit', '2']);
+  const first = await start();
+  await first.rounds();
+  const names = namesOf(await active());
+  assert.deepEqual([names.length, names[0]], [3, 'TroubleListCut']);
+
+  // Other workloads become the worst, and one with an alert recovers.
+  await first.stop();
+  const others = stories.filter(({ name }) => !names.includes(name)).slice(0, 20);
+  const recovered = stories.find(({ name }) => name === names[1]);
+  await store([...others.map((story) => story.exits(40, 1)), recovered.stops(10)]);
+  const second = await start();
+  // On a slow machine, a search may run out of time, and then ends no alert.
+  let later = names;
+  for (let round = 0; round < 10 && later.includes(recovered.name); round += 1) {
+    requests.length = 0;
+    await second.rounds();
+    const searches = requests.filter(({ route }) => route.includes('/search'));
+    assert.ok(searches.length <= 10, `${searches.length} searches`);
+    later = namesOf(await active());
+    assert.ok(later.length <= names.length, `${later}`);
+  }
+  // Another workload may have taken the free place.
+  assert.deepEqual(
+    later.filter((name) => names.includes(name)),
+    names.toSpliced(1, 1),
+  );
+});
+
 test('the command sends to every replica, serves its metrics, and leaves its alerts when it ends', async (t) => {
   const { store, args, directory, active, address } = await setUp(t);
   const second = await startAlertmanager(t, directory);
