@@ -43,8 +43,11 @@ const lastRestartMsOf = ({ status }: V1Pod): number =>
 
 /** When the pod's latest run ended, if that is long ago, as it is after an outage of the loggers. Otherwise `nowMs`. */
 function crashTimeOf({ status }: V1Pod, nowMs: number): number {
-  const ends = (status?.containerStatuses ?? []).flatMap(({ state, lastState }) => [state, lastState]);
-  const endMs = Math.max(0, ...ends.map((one) => new Date(one?.terminated?.finishedAt ?? 0).getTime()));
+  // Sidecars are among the init containers.
+  const containers = [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])];
+  const runs = containers.flatMap(({ state, lastState }) => [state?.terminated, lastState?.terminated]);
+  // A run that the kubelet has lost has no time, and may have just ended.
+  const endMs = Math.max(0, ...runs.map((run) => (run ? new Date(run.finishedAt ?? nowMs).getTime() : 0)));
   return endMs > 0 && endMs < nowMs - RESTART_MS ? endMs : nowMs;
 }
 

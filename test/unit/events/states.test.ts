@@ -42,6 +42,15 @@ function linesOf(steps: object, seconds = 1000, states = new PodStates()): strin
 }
 
 const creating = web(waits('ContainerCreating'));
+/** Its main container restarted long ago. Its sidecar restarts so fast that the pod stays ready. */
+const withSidecar = (finishedAt: string | null) =>
+  web(RUNNING, {
+    isReady: true,
+    container: { restartCount: 1, lastState: ended('a', 1) },
+    status: {
+      initContainerStatuses: [containerStatus(1, RUNNING, ended('b', 1, 'Error', { finishedAt }), 'proxy')],
+    },
+  });
 const STORIES: Record<string, [steps: object, lines: string[]]> = {
   'starts slowly and is deleted': [
     { 0: pending({ nodeName: '' }), 9: creating, 50: web(RUNNING), 110: ready(110), 500: deleted },
@@ -51,6 +60,11 @@ const STORIES: Record<string, [steps: object, lines: string[]]> = {
     { 600: crashed(ready(5, { restartCount: 1, lastState: ended('a', 1) })) },
     ['603 ready'],
   ],
+  'has a sidecar that crashes repeatedly': [
+    { 600: crashed(withSidecar(timeAt(600))), 615: crashed(withSidecar(timeAt(615))) },
+    ['645 ready'],
+  ],
+  'has a crash without a time after an old one': [{ 600: crashed(withSidecar(null)) }, ['630 ready']],
   'is unready for a moment': [{ 0: ready(0), 500: web(RUNNING, { since: 500 }), 520: ready(520) }, []],
   'waits for the delay of its probe': [
     {
