@@ -78,7 +78,7 @@ export function searchOf({ matches: { query, since, until, topics }, invocation 
   const parts = {
     topic: topics?.join() ?? invocation.client.topic,
     // The sidebar shows a namespace as picked only outside of parentheses.
-    q: query.replace(/\(((?:namespace|cluster):="[\w-]+")\)(?=$| AND \(cluster:="[\w-]+"\)$)/g, '$1'),
+    q: query.replace(/(?<=^| )\(((?:namespace|cluster):="[\w-]+")\)(?=$| AND \(cluster:="[\w-]+"\)$)/g, '$1'),
     // The page's default is the last hour, which may be after `until`.
     since: time(since) ?? (until === undefined ? undefined : 'all'),
     until: time(until),

@@ -50,6 +50,11 @@ test('dlog page opens a query, with its pods, topics and period', async (t) => {
     q: 'namespace:="shop"',
     topic: 'pods*',
   });
+  for (const q of ['NOT(cluster:="prod")', 'NOT(namespace:="shop")']) assert.equal((await viewOf(q)).q, q);
+  assert.equal(
+    (await viewOf('-n', 'shop', '--from-cluster', 'prod')).q,
+    'namespace:="shop" AND cluster:="prod"',
+  );
   assert.partialDeepStrictEqual(await viewOf('--topic', 'orders', '--until', '2026-01-31T12:00Z'), {
     topic: 'orders',
     since: 'all',
