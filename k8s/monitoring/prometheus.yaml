@@ -67,7 +67,8 @@ spec:
       port: 9093
       targetPort: alertmanager
 ---
-# Alerts quote log lines, so only the alert sender may connect to Alertmanager. This needs a network plugin that enforces policies.
+# Alerts quote log lines, so only the alert sender and the vmalert of docs/how-to/alert.md may connect to Alertmanager.
+# This needs a network plugin that enforces policies.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -84,6 +85,9 @@ spec:
             matchLabels:
               app.kubernetes.io/name: distributed-logger
               app.kubernetes.io/component: alerts
+        - podSelector:
+            matchLabels:
+              app.kubernetes.io/name: vmalert
       ports:
         - port: 9093
 ---

@@ -99,7 +99,16 @@ test('links use the external address, if there is one', async () => {
     [{}, undefined],
     [ingress([{ host: '*.test' }, { host: 'logs.test', paths: ['/logs/'] }]), 'http://logs.test/logs'],
     [ingress([{ host: 'logs.a.test' }], [{ secretName: 'tls', hosts: ['*.a.test'] }]), 'https://logs.a.test'],
+    [ingress([{ host: 'in.test', paths: ['/v1/logs', '/loki', '/logs/api/'] }]), undefined],
+    [
+      ingress([
+        { host: 'in.test', paths: ['/v1/logs'] },
+        { host: 'logs.test', paths: ['/api', '/'] },
+      ]),
+      'http://logs.test',
+    ],
     [{ httpRoute }, 'https://route.test'],
+    [{ httpRoute: { ...httpRoute, matches: [{ path: { value: '/v1/logs' } }] } }, undefined],
     [{ httpRoute, alerts: { externalUrl: 'http://mine.test' } }, 'http://mine.test'],
   ]) {
     const flag = argumentsOf(await rendered(PODS, values)).find((one) => one.startsWith('--external-url='));
@@ -121,6 +130,7 @@ test('NetworkPolicies let it reach the loggers and Alertmanager, and let Prometh
   const own = (kind: string, name: string) =>
     at('logs', get(objects, kind, name).spec.template.metadata.labels);
   const sender = own('Deployment', SENDER);
+  const vmalert = get(manifests(await kustomize('docs/how-to/alerts')), 'Deployment', 'vmalert');
   const bundled = own('Deployment', `${NAME}-prometheus`);
   for (const [from, to, port, expected] of [
     [sender, own('StatefulSet', NAME), 8080, true],
@@ -132,6 +142,7 @@ test('NetworkPolicies let it reach the loggers and Alertmanager, and let Prometh
     [at('monitoring'), sender, 8081, true],
     [at('shop'), sender, 8081, false],
     [sender, bundled, 9093, true],
+    [at('logs', vmalert.spec.template.metadata.labels), bundled, 9093, true],
     [at('logs'), bundled, 9093, false],
   ])
     assert.equal(allows(objects, 'logs', { from, to, port }), expected, `${JSON.stringify(to.pod)} ${port}`);

@@ -23,6 +23,13 @@ labels:
 {{- end -}}
 {{- end -}}
 
+{{/* Takes the paths of a route. Gives those that may lead to the web UI, as JSON. A route may expose only a part of the API, such as /v1/logs. */}}
+{{- define "distributed-logger.pagePaths" -}}
+{{- $paths := list -}}
+{{- range . }}{{ if not (regexMatch "/(api|v1|otlp|loki|metrics|docs|page|livez|readyz)(/|$)" .) }}{{ $paths = append $paths . }}{{ end }}{{ end -}}
+{{- toJson $paths -}}
+{{- end -}}
+
 {{/* The address of the web UI outside the cluster. Empty if it is unknown. A route does not show whether its Gateway uses TLS. */}}
 {{- define "distributed-logger.externalUrl" -}}
 {{- $urls := list .Values.alerts.externalUrl -}}
@@ -32,13 +39,17 @@ labels:
 {{- range $.Values.ingress.tls -}}
 {{- if or (not .hosts) (has $rule.host .hosts) (has (regexReplaceAll "^[^.]+" ($rule.host | default "") "*") .hosts) }}{{ $scheme = "https" }}{{ end -}}
 {{- end -}}
-{{- $path := $rule.paths | default (list "/") | first -}}
-{{- if $rule.host }}{{ $urls = append $urls (printf "%s://%s%s" $scheme $rule.host $path) }}{{ end -}}
+{{- range include "distributed-logger.pagePaths" ($rule.paths | default (list "/")) | fromJsonArray -}}
+{{- if $rule.host }}{{ $urls = append $urls (printf "%s://%s%s" $scheme $rule.host .) }}{{ end -}}
+{{- end -}}
 {{- end -}}
 {{- end -}}
 {{- if .Values.httpRoute.enabled -}}
-{{- $path := dig "path" "value" "/" (.Values.httpRoute.matches | default (list dict) | first) -}}
-{{- range .Values.httpRoute.hostnames }}{{ $urls = append $urls (printf "https://%s%s" . $path) }}{{ end -}}
+{{- $paths := list -}}
+{{- range .Values.httpRoute.matches | default (list dict) }}{{ $paths = append $paths (dig "path" "value" "/" .) }}{{ end -}}
+{{- range $path := include "distributed-logger.pagePaths" $paths | fromJsonArray -}}
+{{- range $.Values.httpRoute.hostnames }}{{ $urls = append $urls (printf "https://%s%s" . $path) }}{{ end -}}
+{{- end -}}
 {{- end -}}
 {{- $usable := list -}}
 {{- /* A wildcard host or a regular expression as the path is no address. */ -}}
