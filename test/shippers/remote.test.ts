@@ -94,7 +94,8 @@ async function startNode(t, directory: string, endpoint: string) {
     },
     /** The number of lines that the Collector has read and queued. */
     async accepted(): Promise<number> {
-      const text = await (await fetch(`http://127.0.0.1:${metricsPort}/metrics`)).text();
+      const ask = () => fetch(`http://127.0.0.1:${metricsPort}/metrics`).catch(() => null);
+      const text = await (await eventually('the Collector has started', ask, WAIT_MS)).text();
       const samples = text.matchAll(/^otelcol_receiver_accepted_log_records\S*\{.*remote-pods.*} (\S+)$/gm);
       return samples.reduce((sum, [, value]) => sum + Number(value), 0);
     },
