@@ -10,8 +10,12 @@ export const ALL_CLUSTERS = `${ALL_PODS},${REMOTE_PREFIX}*`;
 
 let areSeveral = false;
 
-/** @param {readonly TopicInfo[]} topics */
-export const hasRemoteTopics = (topics) => topics.some(({ name }) => name.startsWith(REMOTE_PREFIX));
+/** A user's topic may have such a name too, but a cluster's topics have a budget. @param {readonly TopicInfo[]} topics */
+export const hasRemoteTopics = (topics) =>
+  topics.some(
+    ({ name, settings = {} }) =>
+      name.startsWith(REMOTE_PREFIX) && ('budget.topic' in settings || 'budget.bytes' in settings),
+  );
 
 /** Whether this choice of topics follows the namespaces as they come and go. @param {string} topic */
 export const isAllPods = (topic) => topic === ALL_PODS || topic === ALL_CLUSTERS;

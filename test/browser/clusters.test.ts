@@ -31,9 +31,11 @@ test('a second cluster adds a filter, and its name to each row', async (t) => {
   }
 
   await addCluster('pods', 'central');
+  await client.createTopic('remote-pods.mine');
   const { page, errors } = await openPage(browser, `${api}/`, {}, '#sources details');
   await has(page, '.row .pod', ['db-0']);
   await has(page, CLUSTERS, []);
+  await has(page, '#log-topic-names', ['All pods']);
 
   await addCluster('remote-pods.prod', 'prod');
   await page.goto(`${api}/`);

@@ -138,7 +138,7 @@ async function topicsOf(
     // Prefixes, since such a topic comes and goes with its lines.
     return [...shared, ...names.map((name) => `${name}*`)];
   }
-  if (podNamespaces.length === 0 && topics.some(({ name }) => isRemoteTopic(name)))
+  if (podNamespaces.length === 0 && topics.some(isInRemoteBudget))
     return behaviour.followsKubectl ? [ALL_PODS, REMOTE_TOPICS] : ['*'];
   if (isByNamespace) return [behaviour.followsKubectl ? ALL_PODS : '*'];
   return selectsPods && hasPods ? shared : undefined;
@@ -146,6 +146,10 @@ async function topicsOf(
 
 const isInPodsBudget = ({ name, settings = {} }: TopicInfo): boolean =>
   settings['budget.topic'] === PODS_TOPIC || (name === PODS_TOPIC && 'budget.bytes' in settings);
+
+/** A user's topic from before 0.10.0 may have such a name, and must not change what a search covers by default. */
+const isInRemoteBudget = ({ name, settings = {} }: TopicInfo): boolean =>
+  isRemoteTopic(name) && ('budget.topic' in settings || 'budget.bytes' in settings);
 
 /** The namespace may be misspelt, which only a search of the others shows. Rejects if the right is missing, which a prefix would hide. */
 async function explainUnlisted(context: CommandContext, name: string): Promise<void> {

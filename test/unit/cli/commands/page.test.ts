@@ -62,6 +62,15 @@ test('dlog page opens a query, with its pods, topics and period', async (t) => {
   });
 });
 
+test("only a remote cluster's topic widens the default topics, not a user's with such a name", async (t) => {
+  const { url, service } = await startApi(t);
+  const topicNow = async () => (await opened(t, url, 'hello')).searchParams.get('topic');
+  await service.topics.create('remote-pods.mine', {});
+  assert.equal(await topicNow(), null);
+  await service.topics.create('remote-pods.prod', { settings: { 'budget.bytes': '-1' } });
+  assert.equal(await topicNow(), '*');
+});
+
 test('dlog page refuses what would change the meaning of a link', () => {
   for (const more of [['timeout'], ['--since', '5m'], ['--all-topics']])
     assert.throws(() => parseArguments(['page', '?q=a', ...more], {}), /give it alone/);
