@@ -10,6 +10,7 @@ export const FAILING_LINES = [
   'django.core.exceptions.ImproperlyConfigured: The SECRET_KEY setting must not be empty.',
   'minio.error.S3Error: S3 operation failed',
   'java.lang.NullPointerException',
+  "Error [ERR_MODULE_NOT_FOUND]: Cannot find package 'nope'",
   'Caused by: java.io.IOException: closed',
   'UnhandledPromiseRejection: This error originated either by throwing inside of an async function',
   'Can\'t call method "total" on an undefined value at -e line 1.',

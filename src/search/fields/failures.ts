@@ -28,8 +28,12 @@ const PACKAGE = raw`(?:Caused by: |Uncaught )?(?:[${NAME}]{1,64}(?:[.$\\]|::)){0
 const PROGRAM = `[${NAME}./-]{1,256}`;
 const SHELL = raw`(?:${PROGRAM}: (?:line )?${N}|(?:/bin/)?(?:ba|da)?sh)`;
 
-/** As in `LastError: none`. */
-const NO_FAILURE = raw`(?! *(?:(?i:true|false|null|none|nil)|<nil>|<none>|""|[{[])?,?$)`;
+/** As in `sync: error: none` and `MeanSquaredError: 0.02`. */
+const NO_FAILURE = raw`(?! *(?:(?i:true|false|null|none|nil)|<nil>|<none>|""|''|[{[-]|${N}\.${N}(?:-${N})?)?,?$)`;
+/** The name of a setting or of a status, such as `ThrowOnError` or `LastError`. */
+const NO_CLASS = raw`(?!(?:No|Last|Has|Is|Ignore|Total|(?:[A-Z]\w{0,63})?On)(?:Error|Exception)\b)`;
+/** As in `bash: warning: setlocale: …: No such file or directory`. */
+const NO_WARNING = raw`(?!(?:[^\s:]{1,256}(?::${N}){0,2}: ){1,2}(?i:warning|warn|notice|note|info|debug): )`;
 const CLASS_ENDS = ['Error', 'Exception', 'Rejection'];
 const CLASS_END = `(?:${CLASS_ENDS.join('|')})`;
 const OTHER_CLASS_END = '(?:error|NotFound|DoesNotExist|Expired|Denied|Refused|Failed|Failure|Fault)';
@@ -59,9 +63,11 @@ const EXCEPTIONS: Record<string, Rule> = {
   'Python, Java, Ruby, .NET, PHP and JavaScript': {
     pattern:
       PACKAGE +
+      NO_CLASS +
       anyOf({
         'with a message': raw`(?:[A-Z]\w{0,127})?${CLASS_END}:(?= )${NO_FAILURE}`,
-        'in Rails, Sinatra or Node.js, or alone': raw`[A-Z][A-Za-z]{0,127}${CLASS_END}(?: \(| - | \[[${NAME}]+\]: |$)`,
+        'with a code, in Node.js': raw`(?:[A-Z][A-Za-z]{0,127})?${CLASS_END} \[[${NAME}]+\]: `,
+        'in Rails or Sinatra, or alone': raw`[A-Z][A-Za-z]{0,127}${CLASS_END}(?: \(| - |$)`,
       }),
     sign: CLASS_END,
   },
@@ -70,11 +76,11 @@ const EXCEPTIONS: Record<string, Rule> = {
     sign: ERROR_MODULE,
   },
   'Python, by the end of the name': {
-    pattern: raw`(?:[${NAME}]{1,64}\.){1,8}\w{0,64}${OTHER_CLASS_END}: (?=\S+ \S)`,
+    pattern: raw`(?:[${NAME}]{1,64}\.){1,8}\w{0,64}${OTHER_CLASS_END}: (?!${N} )(?=\S+ \S)`,
     sign: `${OTHER_CLASS_END}: `,
   },
   'Rails, by the module': {
-    pattern: raw`[A-Z]\w{0,63}(?:::[A-Z]\w{0,63}){1,8} \(.*\):$`,
+    pattern: raw`[A-Z]\w{0,63}(?:::[A-Z]\w{0,63}){1,8} \((?![${N}.]+\)).*\):$`,
     sign: raw`\):${END}`,
   },
   Elixir: {
@@ -85,15 +91,15 @@ const EXCEPTIONS: Record<string, Rule> = {
 
 const OTHER_FAILURES: Record<string, Rule> = {
   'the GNU convention, as in `psql: error: ` or `a.c:1:19: error: `': {
-    pattern: raw`(?:[^\s:]{1,256}(?::${N}){0,2}: ){1,2}(?:fatal )?error: `,
+    pattern: raw`${NO_WARNING}(?:[^\s:]{1,256}(?::${N}){0,2}: ){1,2}(?:fatal )?error:(?= )${NO_FAILURE}`,
     sign: 'error: ',
   },
   'a syntax error': {
-    pattern: `(?:${PROGRAM}: ){0,2}(?:line ${N}: )?(?:[Pp]arse|[Ss]yntax) error[: ]`,
+    pattern: `${NO_WARNING}(?:${PROGRAM}: ){0,2}(?:line ${N}: )?(?:[Pp]arse|[Ss]yntax) error[: ]`,
     sign: '(?:arse|yntax) error',
   },
   'a failed system call': {
-    pattern: raw`${PROGRAM}: (?:.{0,1024}[:\]] )?${SYSTEM_ERROR}\.?$`,
+    pattern: raw`${NO_WARNING}${PROGRAM}: (?:.{0,1024}[:\]] )?${SYSTEM_ERROR}\.?$`,
     sign: SYSTEM_ERROR,
   },
   'a container runtime': { pattern: raw`exec \S{1,512}: ${NOT_STARTED}$`, sign: NOT_STARTED },
@@ -141,7 +147,11 @@ export const HIDDEN_CLASS_ENDS = CLASS_ENDS.map((end) => end.toLowerCase());
 
 /** Redis begins its report with empty lines. */
 const FIRST_LINE = new RegExp(raw`^\n{0,2}([^\r\n]{0,${LINE_CHARS_MAX}})`);
-const firstLineOf = (message: string): string => FIRST_LINE.exec(message)?.[1] ?? '';
+
+function firstLineOf(message: string): string {
+  const isWhole = message.length <= LINE_CHARS_MAX && !message.includes('\n') && !message.includes('\r');
+  return isWhole ? message : (FIRST_LINE.exec(message)?.[1] ?? '');
+}
 
 function withPlaceholders(line: string): string {
   let text = '';
@@ -175,8 +185,8 @@ export const mayBeFailure = (level: string | null): boolean =>
 export function isFailure(level: Level | null, message: string): boolean {
   if (!mayBeFailure(level)) return false;
   const signs = level === null ? FAILURE_SIGNS : level === 'warn' ? CRASH_SIGNS : EXCEPTION_SIGNS;
-  if (!signs.test(message)) return false;
   const written = firstLineOf(message);
+  if (!signs.test(written)) return false;
   const line = withPlaceholders(written);
   if (level !== null) return level === 'warn' ? IS_CRASH.test(line) : isQuotedLevel(level, line);
   return IS_FAILURE.test(line) || (IS_HIDDEN_CLASS.test(line) && CLASS_WITH_DIGIT.test(written));
