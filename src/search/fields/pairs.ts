@@ -9,10 +9,9 @@ import { closingQuote, unquoted } from './json.ts';
 
 export interface Pair {
   readonly name: string;
-  /** Null if logfmt.ts reads it correctly. */
-  readonly value: string | null;
-  /** It follows a space or begins the line, so logfmt.ts has it too. */
-  readonly isSpaced: boolean;
+  readonly value: string;
+  /** The value that logfmt.ts gives it. Null if it follows punctuation directly, because logfmt.ts then misses it. */
+  readonly former: string | null;
 }
 
 const AFTER_PUNCTUATION = String.raw`(?<=[([{,;][\0- ]?[\w.@/\ufffd-]{1,128}=)`;
@@ -27,7 +26,8 @@ const PUNCTUATED_HERE = new RegExp(PUNCTUATED_PAIR, 'y');
 const VALUE_CHARS_MAX = 512;
 const PAIRS_MAX = 256;
 const KEY_CHARS_MAX = 128;
-const NUMBER = /^-?[\d.]+$/;
+const QUANTITY = /^-?[\d.]+(?:[a-zµ%]{1,3}|[KMGT]i?B?)?$/;
+const WORD = /\S*/y;
 
 const [SPACE, QUOTE, APOSTROPHE, EQUALS] = [0x20, 0x22, 0x27, 0x3d];
 const ASCII = 0x80;
@@ -57,15 +57,23 @@ function isKeyAt(line: string, from: number): boolean {
   return lookUp(IN_KEY, codeAt(line, from)) === BEGINS_KEY && codeAt(line, at) === EQUALS;
 }
 
-/** The number of open brackets after the characters [from, to). */
-function depthAfter(line: string, from: number, to: number, before: number): number {
-  let depth = before;
+/** The brackets that are open at a position of the line. */
+interface Brackets {
+  depth: number;
+  /** They have an earlier pair, as the members of an object do. */
+  hasPair: boolean;
+}
+
+/** Moves on over the characters [from, to). */
+function advance(brackets: Brackets, line: string, from: number, to: number): void {
   for (let at = from; at < to; at += 1) {
     const kind = lookUp(KINDS, line.charCodeAt(at));
-    if (kind === OPENS) depth += 1;
-    else if (kind === CLOSES && depth > 0) depth -= 1;
+    if (kind === OPENS) brackets.depth += 1;
+    else if (kind === CLOSES && brackets.depth > 0) {
+      brackets.depth -= 1;
+      brackets.hasPair &&= brackets.depth > 0;
+    }
   }
-  return depth;
 }
 
 /** Whether nothing but punctuation is left of the word. */
@@ -97,8 +105,8 @@ function valueEnd(line: string, from: number, isEnclosed: boolean, inObject: boo
     const isFirst = space < 0;
     if (isFirst) space = at;
     if (depth > 0) continue;
-    // A number stays one in `(tries=3, took=5 ms)`.
-    const isNumber = isFirst && NUMBER.test(line.slice(from, at));
+    // A number stays one in `(tries=3, took=5 ms)` and in `(tries=3, took=5ms in all)`.
+    const isNumber = isFirst && QUANTITY.test(line.slice(from, at));
     if (!inObject || isNumber || line[at - 1] === ':' || isKeyAt(line, at + 1)) return at;
   }
   if (depth === 0 && to === line.length && !inObject) return to;
@@ -124,19 +132,23 @@ function closingApostrophe(line: string, open: number): number {
 }
 
 /** Null if there is no pair after all, as in `(a=>1)` or in the padding of Base64. `sign` is the position of the equals sign. */
-function unquotedPairAt(line: string, start: number, sign: number, depth: number): Pair | null {
+function unquotedValueAt(
+  line: string,
+  start: number,
+  sign: number,
+  { depth, hasPair }: Brackets,
+): string | null {
   const from = sign + 1;
   const isSpaced = isBlankAt(line, start - 1);
-  // In `[pid=3 is ready]`, the other words are no part of the value.
+  // In `[pid=3 is ready]` and `[shop, user=ann has left]`, the other words are no part of the value.
   const inObject =
     depth > 0 &&
     (isSpaced
-      ? kindAt(line, start - 2) === SEPARATES
+      ? hasPair && kindAt(line, start - 2) === SEPARATES
       : line.slice(from, from + VALUE_CHARS_MAX).includes(', '));
   const end = valueEnd(line, from, depth > 0, inObject);
   if (!isSpaced && (end <= from || '=>~'.includes(line[from] as string))) return null;
-  const value = end < 0 ? null : line.slice(from, withoutStop(line, from, end));
-  return { name: line.slice(start, sign), value, isSpaced };
+  return end < 0 ? null : line.slice(from, withoutStop(line, from, end));
 }
 
 function isPunctuated(line: string, start: number, sign: number): boolean {
@@ -145,33 +157,41 @@ function isPunctuated(line: string, start: number, sign: number): boolean {
   return PUNCTUATED_HERE.test(line);
 }
 
-/** Of one line, in their order. An object's value is the whole object, and its members are pairs too. */
+function wordAt(line: string, from: number): string {
+  WORD.lastIndex = from;
+  WORD.test(line);
+  return line.slice(from, WORD.lastIndex);
+}
+
+/** The pairs of one line that logfmt.ts misreads or misses, in their order. An object's value is the whole object, and its members are pairs too. */
 export function pairsIn(line: string): Pair[] {
   const pairs: Pair[] = [];
-  let depth = 0;
+  const brackets = { depth: 0, hasPair: false };
   let at = 0;
   let keys = 0;
   for (let sign = line.indexOf('='); sign >= 0 && keys < PAIRS_MAX; sign = line.indexOf('=', at)) {
     let start = sign;
     while (start > at && lookUp(IN_KEY, line.charCodeAt(start - 1)) !== 0) start -= 1;
-    depth = depthAfter(line, at, start, depth);
+    advance(brackets, line, at, start);
     at = sign + 1;
     const isSpaced = isBlankAt(line, start - 1);
     const before = kindAt(line, start - 1);
-    if (!(isSpaced || before === OPENS || (before === SEPARATES && depth > 0)) || !isKeyAt(line, start))
+    if (
+      !(isSpaced || before === OPENS || (before === SEPARATES && brackets.depth > 0)) ||
+      !isKeyAt(line, start)
+    )
       continue;
     keys += 1;
     const first = codeAt(line, at);
     const close =
       first === QUOTE ? closingQuote(line, at) : first === APOSTROPHE ? closingApostrophe(line, at) : -1;
-    if (!isPunctuated(line, start, sign))
-      pairs.push({ name: line.slice(start, sign), value: null, isSpaced });
-    else if (close >= 0)
-      pairs.push({ name: line.slice(start, sign), value: quotedIn(line, at, close, isSpaced), isSpaced });
-    else {
-      const pair = unquotedPairAt(line, start, sign, depth);
-      if (pair !== null) pairs.push(pair);
+    if (isPunctuated(line, start, sign)) {
+      const value =
+        close >= 0 ? quotedIn(line, at, close, isSpaced) : unquotedValueAt(line, start, sign, brackets);
+      const former = isSpaced && value !== null ? wordAt(line, at) : null;
+      if (value !== null && value !== former) pairs.push({ name: line.slice(start, sign), value, former });
     }
+    brackets.hasPair = brackets.depth > 0;
     at = Math.max(at, close + 1);
   }
   return pairs;

@@ -49,6 +49,10 @@ describe('pairs within text', () => {
     'replied "no cart with id=7" again': ['id=7'],
     'failed (kind=Pod, name=web: not found)': ['kind=Pod', 'name=web'],
     'worker [pid=3 is ready]': ['pid=3'],
+    'worker [shop, user=ann has left]': ['user=ann'],
+    'sent A(id=1) (shop, user=ann has left)': ['id=1', 'user=ann'],
+    'retry (n=1, delay=5s because of a timeout)': ['n=1', 'delay=5s'],
+    "audit note='for uid=5 only' uid=7, done": ['note=for uid=5 only', 'uid=5', 'uid=7'],
     'cut short Order(id=7, city=oslo, to=Address(zip=1, str': [
       'id=7',
       'city=oslo',
@@ -106,6 +110,15 @@ describe('pairs within text', () => {
     const wrapped = parsed('{"id":"outer","log":"stored Order(n=1, id=7)"}');
     assert.deepEqual(readerOf('id')(wrapped).toSorted(), ['7', 'outer']);
     assert.deepEqual(readerOf('id')(parsed('stored Order(id=7) {"id":8}')), ['8']);
+  });
+
+  it("add no value to a field of the line's format", () => {
+    const request = '"GET /a?filter=(status=500,method=PUT,city=oslo) HTTP/1.1" 200 12 "-" "curl"';
+    const entry = parsed(`10.0.0.1 - - [03/Jan/2027:09:18:30 +0000] ${request}`);
+    assert.deepEqual(
+      ['status', 'method', 'city'].map((name) => readerOf(name)(entry)),
+      [['200'], ['GET'], ['oslo']],
+    );
   });
 
   it('give no level, time or source', () => {
@@ -171,6 +184,17 @@ describe('the level', () => {
     'caught a KeyError: 3': null,
     'LastError: none': null,
     'ContinueOnError: false': null,
+    'OnError: continue': null,
+    'LastError: 0': null,
+    NoError: null,
+    'MeanSquaredError: 0.0123': null,
+    '[epoch 3] MeanAbsoluteError: 1.2e-05': null,
+    'sync: error: <nil>': null,
+    'jobs.Failed: 0 of 12': null,
+    'Shop::Cart (0.3ms):': null,
+    'bash: warning: setlocale: LC_ALL: cannot change locale (en_US.UTF-8): No such file or directory': null,
+    'tar: a.txt: Warning: Cannot stat: No such file or directory': null,
+    'rsyslogd: warning: syntax error in a.conf': null,
     '    raise ValueError (bad)': null,
     'Use of uninitialized value $x in addition (+) at a.pl line 1.': null,
   };
