@@ -10,13 +10,13 @@ import {
 } from '../fields/failures.ts';
 import { mayHideLevel, revisedLevelOf } from '../fields/revised.ts';
 import { wordsOf } from '../words.ts';
-import { DictionaryPage } from './column.ts';
+import { type Column, DictionaryPage } from './column.ts';
 import { type ColumnLayout, END, FIRST_ENTRY, MISSING, OVERFLOW, PLACEHOLDERS } from './layout.ts';
-import { entriesWith, hasWords, type Indexed, narrow, recognizedIn, textRowsOf } from './signs.ts';
+import { hasWords, type Indexed, narrow, recognizedIn, textRowsOf } from './signs.ts';
 import { mayPlaceholderHide } from './trigrams.ts';
 import { ANY_PAGE } from './word-table.ts';
 
-const SIGNS = new RegExp(`${FAILURE_SIGNS.source}|\u001b|${String.fromCharCode(PLACEHOLDERS.name)}: `, 'g');
+const SIGNS = new RegExp(`${FAILURE_SIGNS.source}|\u001b|${String.fromCharCode(PLACEHOLDERS.name)}: `);
 
 /** The code of the revised level, MISSING if the former one stays, and OVERFLOW if placeholders hide the answer. */
 function codeOf(block: Indexed, former: Level | null, message: string): number {
@@ -34,6 +34,26 @@ const CRASH_WORDS = CRASH_PHRASES.map(wordsOf);
 const mayChange = (block: Indexed, level: string | null): boolean =>
   level === 'warn' ? CRASH_WORDS.some((words) => hasWords(block, words)) : mayBeFailure(level);
 
+/** By code, the messages of the rows of `among` that have SIGNS. The others, such as those of info lines, are most of the dictionary. */
+function suspectsIn(block: Indexed, column: Column, among: Uint8Array): Map<number, string> {
+  const { codes } = column;
+  const isUsed = new Uint8Array(column.size);
+  for (let row = 0, { length } = among; row < length; row += 1)
+    (isUsed[codes[row] as number] as number) |= among[row] as number;
+  const messages = new Map<number, string>();
+  let first = FIRST_ENTRY;
+  for (const layout of column.layout.pages) {
+    for (let entry = 0; entry < layout.entries; entry += 1) {
+      if (isUsed[first + entry] === 0) continue;
+      const page = block.page(layout);
+      if (SIGNS.test(page.latin1.slice(page.starts[entry], page.starts[entry + 1])))
+        messages.set(first + entry, page.textOf(entry));
+    }
+    first += layout.entries;
+  }
+  return messages;
+}
+
 /** By row, as `codeOf`. Null if no row can change. Throws DamagedBlock. */
 export function revisedLevelsIn(block: Indexed): Uint16Array | null {
   const among = textRowsOf(block);
@@ -46,7 +66,7 @@ export function revisedLevelsIn(block: Indexed): Uint16Array | null {
   const isPlain = among.slice();
   narrow(isPlain, block, 'spelling', (spelling) => spelling === 'message');
   for (const column of block.columnsOf('message')) {
-    const messages = entriesWith(block, column, { words: [], inPage: SIGNS, inEntry: () => true });
+    const messages = suspectsIn(block, column, among);
     if (messages.size === 0 && !column.layout.hasOverflow) continue;
     const known = new Map<number, number>();
     const { codes } = column;

@@ -123,17 +123,27 @@ function shownAt({ names, values, service, formerService }: Entry, field: number
 }
 
 /** A corrected field takes the place of the first one that it hides. */
-export function visibleFieldsOf(entry: Entry): VisibleField[] {
-  const corrected = correctedOf(entry);
+function withCorrected(own: readonly VisibleField[], { names, values }: Fields): VisibleField[] {
   const left = Map.groupBy(
-    corrected.names.map((name, at): VisibleField => [name, corrected.values[at] as string, -1]),
+    names.map((name, at): VisibleField => [name, values[at] as string, -1]),
     ([name]) => name,
   );
-  const own = entry.names.flatMap((name, field): VisibleField[] =>
-    left.has(name) ? (left.get(name) as VisibleField[]).splice(0) : [[name, shownAt(entry, field), field]],
-  );
-  const embedded = visibleEmbeddedOf(entry).map(([name, value]): VisibleField => [name, value, -1]);
-  return [...own, ...[...left.values()].flat(), ...embedded];
+  const visible: VisibleField[] = [];
+  for (const field of own) {
+    const hiding = left.get(field[0]);
+    if (hiding === undefined) visible.push(field);
+    else visible.push(...hiding.splice(0));
+  }
+  for (const added of left.values()) visible.push(...added);
+  return visible;
+}
+
+export function visibleFieldsOf(entry: Entry): VisibleField[] {
+  const corrected = correctedOf(entry);
+  const own = entry.names.map((name, field): VisibleField => [name, shownAt(entry, field), field]);
+  const visible = corrected.names.length === 0 ? own : withCorrected(own, corrected);
+  for (const [name, value] of visibleEmbeddedOf(entry)) visible.push([name, value, -1]);
+  return visible;
 }
 
 /** The embedded fields that a query sees. */
