@@ -8,7 +8,7 @@ import { test } from 'node:test';
 import { LoggerError } from '../../src/errors.ts';
 import { stateOf } from '../../src/search/index.ts';
 import { release } from '../support/releases.ts';
-import { loggerOf } from '../support/search-engine.ts';
+import { loggerOf, rows } from '../support/search-engine.ts';
 import { ModelTopic, START_MS } from '../support/search-model.ts';
 
 const ROWS = 120;
@@ -151,6 +151,26 @@ test('the newest block comes first, and a restart continues with the rest', asyn
   await logger.rebuild();
   assert.deepEqual(await logger.check(), []);
 });
+
+for (const [kind, output] of Object.entries({ counts: COUNT, rows: rows(ROWS) }))
+  test(`a search for ${kind} stays exact if its blocks are rebuilt while it reads records`, async (t) => {
+    const topic = topicOf();
+    using logger = memberOf(topic);
+    await logger.start('0.9.0');
+    await logger.start();
+    const { read } = topic;
+    const { mock } = t.mock.method(topic, 'read');
+    mock.mockImplementationOnce(async (...place) => {
+      await logger.rebuild();
+      return await read(...place);
+    });
+    const query = 'city:=oslo OR level:error';
+    const during = await logger.search({ query, output });
+    assert.equal(await logger.outdated(), 0);
+    assert.equal(during.matches ?? during.hits.length, (2 * ROWS) / 3);
+    const after = await logger.search({ query, output });
+    assert.deepEqual([during.hits, during.buckets], [after.hits, after.buckets]);
+  });
 
 test('the histogram of levels is exact while the bucket with the records of outdated blocks is down', async (t) => {
   const topic = topicOf();
