@@ -33,7 +33,7 @@ const NO_FAILURE = raw`(?! *(?:(?i:true|false|null|none|nil)|<nil>|<none>|""|''|
 /** The name of a setting or of a status, such as `ThrowOnError` or `LastError`. */
 const NO_CLASS = raw`(?!(?:No|Last|Has|Is|Ignore|Total|(?:[A-Z]\w{0,63})?On)(?:Error|Exception)\b)`;
 /** As in `bash: warning: setlocale: …: No such file or directory`. */
-const NO_WARNING = raw`(?!(?:[^\s:]{1,256}(?::${N}){0,2}: ){1,2}(?i:warning|warn|notice|note|info|debug): )`;
+const NO_WARNING = raw`(?!(?:[^\s:]{1,256}(?::${N}){0,2}: ){0,2}(?i:warning|warn|notice|note|info|debug): )`;
 const CLASS_ENDS = ['Error', 'Exception', 'Rejection'];
 const CLASS_END = `(?:${CLASS_ENDS.join('|')})`;
 const OTHER_CLASS_END = '(?:error|NotFound|DoesNotExist|Expired|Denied|Refused|Failed|Failure|Fault)';

@@ -194,6 +194,7 @@ describe('the level', () => {
     'Shop::Cart (0.3ms):': null,
     'bash: warning: setlocale: LC_ALL: cannot change locale (en_US.UTF-8): No such file or directory': null,
     'tar: a.txt: Warning: Cannot stat: No such file or directory': null,
+    'cc1: warning: /opt/include: No such file or directory': null,
     'rsyslogd: warning: syntax error in a.conf': null,
     '    raise ValueError (bad)': null,
     'Use of uninitialized value $x in addition (+) at a.pl line 1.': null,
