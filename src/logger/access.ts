@@ -2,7 +2,7 @@
 import type { Access } from '../api/index.ts';
 import { ConfigError, type LoggerConfig } from '../config.ts';
 import type { Opening } from '../contract/index.ts';
-import { podPlaceOf } from '../contract/rbac.ts';
+import { isPodTopic, isRemoteTopic } from '../contract/rbac.ts';
 import { connectReviewer } from '../kubernetes/index.ts';
 import { isLoopback } from '../lib/addresses.ts';
 import { realClock } from '../lib/clock.ts';
@@ -70,9 +70,13 @@ async function reviewsOf(
   });
 }
 
+/** Without remote clusters, a name such as `remote-pods.mine` belongs to a user's own topic. */
+export const holdsPodLogs = ({ remoteTokensDir }: LoggerConfig, topic: string): boolean =>
+  isPodTopic(topic) || (remoteTokensDir !== '' && isRemoteTopic(topic));
+
 /** Empty unless the log has pods' lines and other machines can connect. A logger cannot know what a NetworkPolicy prevents. */
 export function openingsOf(config: LoggerConfig, topics: readonly string[]): Opening[] {
-  if (isLoopback(config.apiHost) || !topics.some(podPlaceOf)) return [];
+  if (isLoopback(config.apiHost) || !topics.some((topic) => holdsPodLogs(config, topic))) return [];
   const needsTokens = config.apiTokensDir !== '' || config.kubernetesAccess;
   const anyone = (port: number): string => `anyone who reaches port ${port}`;
   const all: readonly (readonly [isOpen: boolean, what: string, to: string, allows: string])[] = [

@@ -6,7 +6,6 @@ import { type Access, type ApiMetrics, createApi, knownHosts } from '../api/inde
 import { type KeepSettings, mayMerge } from '../cleaner/index.ts';
 import { ConfigError, loggerSettings, readConfig, unknownVariables } from '../config.ts';
 import type { BucketStatus } from '../contract/index.ts';
-import { podPlaceOf } from '../contract/rbac.ts';
 import { limitGarbage } from '../engine.ts';
 import { createKubernetes, type Kubernetes } from '../kubernetes/index.ts';
 import { createLabelKeeper, reactToRole, reportLabel } from '../leadership/index.ts';
@@ -30,7 +29,7 @@ import type { Searches } from '../search/index.ts';
 import type { Audit } from '../security/index.ts';
 import { Operator, randomTopicId, Service } from '../service/index.ts';
 import { VERSION } from '../version.ts';
-import { accessOf, openingsOf } from './access.ts';
+import { accessOf, holdsPodLogs, openingsOf } from './access.ts';
 import { type Agreements, agree } from './agreements/index.ts';
 import { keepSettingsOf } from './agreements/member-settings.ts';
 import { auditOf, auditTopicIn } from './audit.ts';
@@ -284,7 +283,7 @@ function serviceOf(
       stdout,
       linesPerSecond: config.printRate,
       hides: (topic = defaultTopic.name) =>
-        (config.kubernetesAccess && podPlaceOf(topic) !== null) || topic === auditTopicIn(opened.log)?.name,
+        (config.kubernetesAccess && holdsPodLogs(config, topic)) || topic === auditTopicIn(opened.log)?.name,
       recordBytes: config.recordLimitBytes,
       now: realClock.now,
       after: realClock.after,

@@ -24,3 +24,10 @@ test('each protection closes its own opening', () => {
 test("nothing is called open without pods' lines, or on a loopback address", () => {
   assert.deepEqual([open({}, ['log']), open({ DLOG_API_HOST: '127.0.0.1' })], [[], []]);
 });
+
+test('a topic named like those of remote clusters holds pod logs only if there are remote clusters', () => {
+  const tokens = { DLOG_API_TOKENS_DIR: 'tokens' };
+  assert.deepEqual(open(tokens, ['remote-pods.prod']), []);
+  const withRemotes = open({ ...tokens, DLOG_REMOTE_TOKENS_DIR: 'remote' }, ['remote-pods.prod']);
+  assert.deepEqual(withRemotes, ['metrics', 'replication', 'consul', 'output']);
+});
