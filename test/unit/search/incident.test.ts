@@ -189,9 +189,11 @@ describe('context', () => {
             const lines = all
               .filter((one) => one.partition === partition)
               .map((one) => {
-                const named = (
-                  same ?? (one.value?.startsWith('cart-1') ? ['container'] : ['service', 'hostname'])
-                )
+                // A service that a sentence mentions is not the line's source.
+                const ofProgram = one.entry.prose.includes('service=')
+                  ? ['hostname']
+                  : ['service', 'hostname'];
+                const named = (same ?? (one.value?.startsWith('cart-1') ? ['container'] : ofProgram))
                   .flatMap((name) => readerOf(name)(one.entry))
                   .join();
                 if (named !== '' || one.entry.timeField >= 0 || one.entry.timeMs !== one.logMs)
