@@ -134,7 +134,7 @@ async function run(t, commands: string): Promise<string[]> {
     },
     missing(state) {
       const value = state === 'on' ? 'there are too many' : null;
-      Object.defineProperty(service.topics, 'shortage', { value, configurable: true });
+      service.topics.shortageIn = () => value;
     },
     refuse(slices) {
       limits.slices = Number(slices);

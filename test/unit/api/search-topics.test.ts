@@ -115,7 +115,7 @@ test("a team's answer says that its lines go to the shared topic", async (t) => 
   ]);
   const { url, service, get } = await start(t, ['pods', 'pods.early'], { access: { tokens: () => tokens } });
   assert.equal((await get('search?topic=pods.late*', 'team')).status, 200);
-  Object.defineProperty(service.topics, 'shortage', { value: 'there are too many' });
+  service.topics.shortageIn = () => 'there are too many';
   const notice = /lines for pods.late go to the topic pods.*there are too many/;
   assert.match(assertProblem(await get('search?topic=pods.late*', 'team'), 'too-many-topics').detail, notice);
   for (const path of ['search?topic=pods.late', 'topics/pods.late/search/counts'])
@@ -195,7 +195,7 @@ test("a team's streams say when its lines begin to go to the shared topic, and w
   const tail = new WebSocket(`${url}/loki/api/v1/tail?query={pod="web"}`, { headers: AS_TEAM });
   await once(tail, 'open');
 
-  Object.defineProperty(service.topics, 'shortage', { value: 'there are too many' });
+  service.topics.shortageIn = () => 'there are too many';
   assert.match(`${await once(tail, 'close')}`, /too-many-topics: The lines for pods.late/);
   await until(
     'the notices',

@@ -144,7 +144,7 @@ test('the title of a list that lacks topics says "at least", and says it once', 
     return JSON.parse((await send(`${url}/api/v1/search/trouble?topic=pods*`, { headers })).text).title;
   };
   assert.equal(await titleNow(), '1 workload in trouble');
-  Object.defineProperty(service.topics, 'shortage', { value: 'there are too many' });
+  service.topics.shortageIn = () => 'there are too many';
   assert.equal(await titleNow(), 'At least 1 workload in trouble');
   const { aggregation } = SearchRun.prototype;
   t.mock.method(SearchRun.prototype, 'aggregation', async function () {
