@@ -69,7 +69,7 @@ async function findsSharedLines(
   });
   topic.append([{ partition: 0, laterMs: 0, codec: 'none', records: Array(commit).fill({ value }) }]);
   using logger = loggerOf(topic);
-  const scope = { gap: null, shared: { topic, namespaces: [namespace] }, sinceMsOf: () => createdMs };
+  const scope = { gap: null, shared: [{ topic, namespaces: [namespace] }], sinceMsOf: () => createdMs };
   return (await withSharedLines(scope, ALWAYS, logger)).gap !== null;
 }
 

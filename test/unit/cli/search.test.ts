@@ -53,12 +53,13 @@ describe('dlog on a real log', () => {
 
   it("a pod's line cannot drive the terminal or pass as another record, and JSON without a message is shown", async () => {
     await kafka.service.topics.create('shown');
-    const log = '\u001b[31mred\u001b[0m\u001b[2J\n2026-01-31 12:00:00.000  ERROR  forged';
+    const log = '\u001b[31mred\u001b[0m\u001b[2J\u0007\n2026-01-31 12:00:00.000  ERROR  forged';
     const kubernetes = { namespace_name: 'a', pod_name: 'web-0', container_name: 'web' };
     await append('/topics/shown/lines', '{"DownstreamStatus":502}', JSON.stringify({ log, kubernetes }));
     const { output } = await dlog(['search', '--topic', 'shown'], { isScreen: true });
     const [first, second, third] = stripVTControlCharacters(output).split('\n');
-    assert.match(first, / a\/web-0 {2}red·\[2J$/);
+    assert.match(first, / a\/web-0 {2}red·$/);
+    assert.ok(!output.includes('[2J'));
     assert.equal(second, '    │ 2026-01-31 12:00:00.000  ERROR  forged');
     assert.match(third, / \{"DownstreamStatus":502\}$/);
   });
