@@ -243,8 +243,9 @@ describe('the chart with values-secure.yaml', () => {
         /(secretName|\w*Secret):/g,
       ),
     ];
-    // Except for the CA of an external Consul, the keys of a bucket, and the two of a collector in its own namespace.
-    assert.equal(given.length, wanted - 4);
+    // Except for the CA of an external Consul, the keys of a bucket, the two of a collector in its own namespace, and the four of the
+    // alert sender, which is off in that file.
+    assert.equal(given.length, wanted - 8);
   });
 });
 
