@@ -281,7 +281,7 @@ describe('monitoring', () => {
               text,
             ) && // only in pods
             !text.includes('job="distributed-logger-collector"') && // in test/shippers
-            !text.includes('job="distributed-logger-alerts"') && // in test/integration/cli/alert-sender.test.ts
+            !text.includes('job="distributed-logger-alerts"') && // in references.test.ts
             !text.startsWith('distributed_logger_remote_cluster_') && // in test/shippers
             (hasLeaderMetric(consulVersion) || !text.startsWith('consul_server_isLeader')),
         );

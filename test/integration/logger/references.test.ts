@@ -3,7 +3,8 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { runCli } from '../../support/cli.ts';
+import { freePorts } from '../../../src/stack/ports.ts';
+import { runCli, startCli } from '../../support/cli.ts';
 import { testConsul } from '../../support/consul.ts';
 import { eventually } from '../../support/eventually.ts';
 import { Loggers } from '../../support/loggers.ts';
@@ -48,10 +49,18 @@ test('the references describe', async (t) => {
   const loggers = await Loggers.start(t, { consulUrls: (await testConsul(t)).urls, count: 1, kafka: true });
   const { api } = await loggers.inSync();
 
-  await t.test('the metrics of a logger and of a producer, and no others', async () => {
-    const [, ofLogger, ofProducer] = page('metrics').split(/^## \w+$/m);
+  await t.test('the metrics of a logger, a producer and an alert sender, and no others', async () => {
+    const [, ofLogger, ofProducer, ofSender] = page('metrics').split(/^## [\w ]+$/m);
     await assertMetrics(api, ofLogger);
     await assertMetrics(`http://${await startProducer(t, [api], 1)}`, ofProducer);
+    const [metrics, unused] = (await freePorts(2)).map((port) => `127.0.0.1:${port}`);
+    const addresses = [`--url=${api}`, `--alertmanager=http://${unused}`, `--metrics-address=${metrics}`];
+    const sender = startCli(['trouble', '-A', ...addresses]);
+    try {
+      await assertMetrics(`http://${metrics}`, ofSender);
+    } finally {
+      await sender.interrupt();
+    }
   });
 
   await t.test('every command that dlog offers', async () => {
