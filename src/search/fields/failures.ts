@@ -128,9 +128,9 @@ const CRASH_IN_WARNING: Rule = {
   sign: REDIS_CRASH,
 };
 
-const matcherOf = (rules: readonly Rule[]): RegExp =>
-  new RegExp(`^${HEAD}(?:${rules.map(({ pattern }) => pattern).join('|')})`);
-const signsOf = (rules: readonly Rule[]): RegExp => new RegExp(rules.map(({ sign }) => sign).join('|'));
+const matcherOf = (list: readonly Rule[]): RegExp =>
+  new RegExp(`^${HEAD}(?:${list.map(({ pattern }) => pattern).join('|')})`);
+const signsOf = (list: readonly Rule[]): RegExp => new RegExp(list.map(({ sign }) => sign).join('|'));
 
 const FAILURES = Object.values({ ...EXCEPTIONS, ...OTHER_FAILURES });
 const IS_EXCEPTION = matcherOf(Object.values(EXCEPTIONS));
