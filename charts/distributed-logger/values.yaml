@@ -318,7 +318,7 @@ collector:
     fields: []
     # Also mask each match of these regular expressions (RE2).
     expressions: []
-  # How long the collector batches lines before it sends a request, from 200ms to 5s. A longer interval reduces the disk writes of the loggers, but lines appear later (see docs/reference/performance.md). Empty: 1s with topicPerNamespace, otherwise 200ms.
+  # How long the collector batches lines before it sends a request, from 200ms to 5s. A longer interval reduces the disk writes of the loggers, but lines appear later (see docs/how-to/size.md). Empty: 1s with topicPerNamespace, otherwise 200ms.
   flushInterval: ""
   # Maximum size of the queue of unacknowledged lines on each node's disk, per topic, in bytes or with a unit such as 1Gi. When the queue is full, the collector pauses reading.
   queueBytes: 256Mi

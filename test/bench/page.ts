@@ -1,18 +1,14 @@
-// Writes the measured parts of docs/reference/performance.md. It replaces the text between `<!-- NAME: … -->` and
-// `<!-- end of NAME -->`; the rest of the page is written by hand.
-//
-// A hidden comment after each measurement records its version and machine. The page shows them once, in the section `origins`, which
-// every write makes again from those comments.
+// Writes the measured parts of the manual. It replaces the text between `<!-- NAME: … -->` and `<!-- end of NAME -->`, in
+// whichever page has these markers. The rest of each page is written by hand.
 import { readFile, writeFile } from 'node:fs/promises';
 import { availableParallelism, cpus, totalmem } from 'node:os';
 import manifest from '../../package.json' with { type: 'json' };
-import { slugOf } from '../support/markdown.ts';
-import { tableOf } from './table.ts';
 
-export const PAGE = new URL('../../docs/reference/performance.md', import.meta.url);
+export const PAGES: readonly URL[] = [
+  new URL('../../docs/reference/performance.md', import.meta.url),
+  new URL('../../docs/how-to/size.md', import.meta.url),
+];
 
-const HEADING = /^#+ (.+)$/;
-const ORIGIN = /^<!-- measured with (\S+) on (.+) -->$/;
 const BYTES_PER_GIB = 2 ** 30;
 
 export interface Section {
@@ -27,38 +23,21 @@ export function thisMachine(): string {
   return `${availableParallelism()} cores of ${model}, ${Math.round(totalmem() / BYTES_PER_GIB)} GiB`;
 }
 
-export async function writeSection(section: Section): Promise<void> {
-  await writeFile(PAGE, withSections(await readFile(PAGE, 'utf8'), [section]));
+/** Writes the section, followed by its version and machine. Rejects if no page has its markers. */
+export async function writeSection(section: Section, pages = PAGES): Promise<void> {
+  const { name, table, machine = thisMachine() } = section;
+  const content = `${table}\n\nMeasured with version ${manifest.version} on ${machine}.`;
+  for (const page of pages) {
+    const text = replaced(await readFile(page, 'utf8'), name, content);
+    if (text !== null) return writeFile(page, text);
+  }
+  throw new Error(`the manual has no place for ${name}`);
 }
 
-/** Inserts the text of each section into `page`. Throws if the page has no place for one. */
-export function withSections(page: string, sections: readonly Section[]): string {
-  let text = page;
-  for (const { name, table, machine = thisMachine() } of sections)
-    text = replaced(text, name, `${table}\n\n<!-- measured with ${manifest.version} on ${machine} -->`);
-  return replaced(text, 'origins', originsTable(text));
-}
-
-function replaced(page: string, name: string, content: string): string {
+/** Null if `page` lacks the markers of `name`. */
+function replaced(page: string, name: string, content: string): string | null {
   const begin = new RegExp(`<!-- ${name}: [^\n]*-->\n`).exec(page);
   const end = page.indexOf(`<!-- end of ${name} -->`);
-  if (begin === null || end < begin.index) throw new Error(`the page has no place for ${name}`);
+  if (begin === null || end < begin.index) return null;
   return `${page.slice(0, begin.index + begin[0].length)}\n${content}\n\n${page.slice(end)}`;
-}
-
-/** A row for each version and machine, with links to the headings of its measurements. */
-function originsTable(page: string): string {
-  const measurements: { version: string; machine: string; link: string }[] = [];
-  let heading = '';
-  for (const line of page.split('\n')) {
-    heading = HEADING.exec(line)?.[1] ?? heading;
-    const [, version, machine] = ORIGIN.exec(line) ?? [];
-    if (version) measurements.push({ version, machine, link: `[${heading}](#${slugOf(heading)})` });
-  }
-  const groups = Map.groupBy(measurements, ({ version, machine }) => `${version} ${machine}`);
-  const rows = Array.from(groups.values(), (group) => {
-    const links = new Set(group.map(({ link }) => link));
-    return [group[0].version, group[0].machine, [...links].join(', ')];
-  });
-  return tableOf(['version', 'machine', 'sections'], rows);
 }

@@ -20,7 +20,7 @@ const LINKED_IMAGE = /\]\(([^)\s]+)\)/g;
 const INLINE_CODE = /`+([^`]+)`+/g;
 
 /** GitHub's name for a heading: lower case, dashes for blanks, and no punctuation but dashes and underscores. */
-export const slugOf = (heading: string): string =>
+const slugOf = (heading: string): string =>
   heading
     .replaceAll(/\[([^\]]*)\]\([^)]*\)/g, '$1')
     .toLowerCase()

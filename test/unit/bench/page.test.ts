@@ -1,8 +1,10 @@
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
+import { mkdtempDisposableSync, readFileSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { test } from 'node:test';
+import { pathToFileURL } from 'node:url';
 import manifest from '../../../package.json' with { type: 'json' };
-import { PAGE, withSections } from '../../bench/page.ts';
+import { PAGES, writeSection } from '../../bench/page.ts';
 import { runSeries, SERIES, withFlags } from '../../bench/series.ts';
 import { aligned, barChart, markdown } from '../../bench/table.ts';
 
@@ -10,6 +12,8 @@ const ROWS = [
   { name: 'first', 'records/s': 94_049, 'p50, ms': 0.88512, empty: undefined },
   { name: 'the second', 'records/s': 995, 'p50, ms': undefined },
 ];
+
+const readPages = () => PAGES.map((page) => readFileSync(page, 'utf8')).join('\n');
 
 /** Runs a series of `ready`, whose result is the command's last word. */
 async function run(series) {
@@ -99,8 +103,8 @@ test("given flags replace a command's own", () => {
   );
 });
 
-test('the page has one place for each section, which names the command that writes it', () => {
-  const places = readFileSync(PAGE, 'utf8').match(/^<!-- .*: made by npm run bench -- .*$/gm);
+test('the pages have one place for each section, which names the command that writes it', () => {
+  const places = readPages().match(/^<!-- .*: made by npm run bench -- .*$/gm);
   const expected = Object.entries({ figures: SERIES.figures }).flatMap(([series, sections]) =>
     Object.keys(sections).map(
       (name) => `<!-- ${name}: made by npm run bench -- ${series} --only ${name} --write -->`,
@@ -136,36 +140,28 @@ test('the page gets two digits, and neither goals nor diagnostics, which the ter
   assert.match(written, /^\| failover after SIGKILL, ms \| 160 \| 160 \| 1 \|$/m);
 });
 
-test('each part of the page that names a command records its version and machine, and the page lists them', () => {
-  const page = readFileSync(PAGE, 'utf8');
-  const measured = page.split(/^(?=#)/m).filter((part) => /\bCommands?: `/.test(part));
+test('each part of the pages that names a command shows its version and machine', () => {
+  const parts = readPages().split(/^(?=#)/m);
+  const measured = parts.filter((part) => /\bCommands?: `/.test(part));
   assert.ok(measured.length > 10);
-  for (const part of measured) assert.match(part, /^<!-- measured with \d+\.\d+\.\d+ on .+ -->$/m);
-  assert.equal(withSections(page, []), page);
+  for (const part of measured) assert.match(part, /^Measured with version \d+\.\d+\.\d+ on .+\.$/m);
 });
 
-test('writing a section replaces only its text and its origin, and a section without a place is an error', () => {
-  const place = (name, text) => `<!-- ${name}: x -->\n\n${text}\n\n<!-- end of ${name} -->`;
-  const origin = (version, machine) => `<!-- measured with ${version} on ${machine} -->`;
-  const pageWith = (idle, origins) =>
-    [
-      '# By hand',
-      origin('0.1.0', 'a laptop'),
-      '## No load',
-      place('idle', idle),
-      place('origins', origins),
-    ].join('\n\n');
-  const before = pageWith(`old\n\n${origin('0.1.0', 'a laptop')}`, 'old');
-  const idle = [{ name: 'idle', table: 'new', machine: 'a server' }];
-  const origins = [
-    '| version | machine | sections |',
-    '| --- | --- | --- |',
-    '| 0.1.0 | a laptop | [By hand](#by-hand) |',
-    `| ${manifest.version} | a server | [No load](#no-load) |`,
-  ];
-  assert.equal(
-    withSections(before, idle),
-    pageWith(`new\n\n${origin(manifest.version, 'a server')}`, origins.join('\n')),
-  );
-  assert.throws(() => withSections('', idle), /no place for idle/);
+test('a section is written only between its markers, in the page that has them, and missing markers are an error', async () => {
+  using directory = mkdtempDisposableSync(`${tmpdir()}/dlog-pages-`);
+  const pages = ['first.md', 'second.md'].map((name) => pathToFileURL(`${directory.path}/${name}`));
+  const texts = () => pages.map((page) => readFileSync(page, 'utf8'));
+  const pageWith = (name, text) =>
+    `# By hand\n\n<!-- ${name}: x -->\n${text}<!-- end of ${name} -->\n\nMore.\n`;
+  const old = pageWith('idle', '\nold\n\nMeasured with version 0.1.0 on a laptop.\n\n');
+  const written = `\nnew\n\nMeasured with version ${manifest.version} on a server.\n\n`;
+  const write = (name) => writeSection({ name, table: 'new', machine: 'a server' }, pages);
+  writeFileSync(pages[0], old);
+  writeFileSync(pages[1], pageWith('busy', ''));
+
+  await write('busy');
+  assert.deepEqual(texts(), [old, pageWith('busy', written)]);
+  await write('idle');
+  assert.deepEqual(texts(), [pageWith('idle', written), pageWith('busy', written)]);
+  await assert.rejects(write('other'), /no place for other/);
 });

@@ -6,11 +6,11 @@ import { isMoved } from '../../support/markdown.ts';
 
 const read = (path: string): string => readFileSync(path, 'utf8');
 
-test('there are at most 15 guides', () => {
+test('there are at most 16 guides', () => {
   const guides = globSync(['docs/*.md', 'docs/{tutorial,how-to}/*.md'], { exclude: ['docs/README.md'] })
     .map(read)
     .filter((text) => !isMoved(text));
-  assert.ok(guides.length <= 15, `${guides.length} guides`);
+  assert.ok(guides.length <= 16, `${guides.length} guides`);
 });
 
 test('each release in the changelog has its upgrade steps, at most ten headlines, and the changes for programs', () => {
