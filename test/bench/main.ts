@@ -13,7 +13,6 @@ import { BESIDE_RELEASES, besidePeers, COMPARISONS, type CompareResult, compare,
 import { busyFailover, failover } from './failover.ts';
 import { fanout } from './fanout.ts';
 import { http } from './http.ts';
-import { identity } from './identity.ts';
 import { idle } from './idle.ts';
 import { KAFKA_WORKLOADS, kafka } from './kafka.ts';
 import { kafkaFailover } from './kafka-failover.ts';
@@ -26,12 +25,10 @@ import { writeSection } from './page.ts';
 import { partitions } from './partitions.ts';
 import { capacity } from './pods/capacity.ts';
 import { collector } from './pods/collector.ts';
-import { events } from './pods/events.ts';
 import { tableExport } from './pods/export.ts';
 import { growth } from './pods/growth.ts';
 import { history } from './pods/history.ts';
 import { ingestCost } from './pods/ingest.ts';
-import { namespaces } from './pods/namespaces.ts';
 import { repeats } from './pods/repeats.ts';
 import { scans } from './pods/scans.ts';
 import { search } from './pods/search.ts';
@@ -40,16 +37,11 @@ import { silent } from './pods/silent/silent.ts';
 import { trouble } from './pods/trouble.ts';
 import { VOLUME_BYTES } from './pods/volume.ts';
 import { ready } from './ready.ts';
-import { recovery } from './recovery.ts';
 import { type Results, reportOf } from './reports.ts';
-import { reviews } from './reviews.ts';
 import { built } from './rig.ts';
 import { arrival } from './search/arrival.ts';
-import { bulk } from './search/bulk.ts';
 import { LINE_SETS } from './search/lines.ts';
 import { EXIT_MISSED, OFF_PAGE, runSeries, runWork, SERIES, type Series, TOUR, withFlags } from './series.ts';
-import { sparse } from './sparse.ts';
-import { STALL_KINDS, stalls } from './stalls.ts';
 import { aligned } from './table.ts';
 import { throughput } from './throughput.ts';
 import { topics } from './topics.ts';
@@ -194,7 +186,6 @@ const WORKS: { readonly [Name in keyof Results]: () => Promise<Results[Name]> } 
       ...warmup(),
       partitions: whole('partitions', [2, 500]),
     }),
-  sparse: () => sparse({ mebibytes: whole('mebibytes', [100, 65_536]), batch: whole('batch', [1, 100]) }),
   packing: () => packing({ mebibytes: whole('mebibytes', [16, 65_536]) }),
   compaction: () =>
     compaction({
@@ -214,7 +205,6 @@ const WORKS: { readonly [Name in keyof Results]: () => Promise<Results[Name]> } 
       sizeBytes: size(),
       runs: whole('runs', [1, 1000], '150'),
     }),
-  recovery: () => recovery({ mebibytes: whole('mebibytes', [1, 65_536]) }),
   length: () =>
     length({
       records: whole('records', [1, 100_000_000]),
@@ -228,20 +218,9 @@ const WORKS: { readonly [Name in keyof Results]: () => Promise<Results[Name]> } 
       seconds: whole('seconds', SECONDS, '60'),
       pendingMax: whole('pending', [1, 10_000]),
     }),
-  stalls: () =>
-    stalls({
-      kinds: only(STALL_KINDS),
-      clients: whole('stalled', [1, 1900]),
-      seconds: whole('seconds', SECONDS, '10'),
-      isMemberDown: asked.down,
-      log,
-    }),
   ready,
-  reviews: () => reviews(log),
-  identity: () => identity(whole('runs', [1, 1000], '60')),
   search: () => search(podsText('1000'), whole('seconds', SECONDS, '20')),
   repeats: () => repeats(podsText('100')),
-  namespaces: () => namespaces(podsText('200')),
   silent: () =>
     silent({
       megabytes: whole('megabytes', [1, 100_000], '5'),
@@ -254,14 +233,7 @@ const WORKS: { readonly [Name in keyof Results]: () => Promise<Results[Name]> } 
     }),
   trouble: () => trouble(podsText('1000')),
   collector: () => collector(podsText('20'), whole('seconds', SECONDS, '20')),
-  events: () => events(whole('pods', [1, 100_000], '20000')),
   export: () => tableExport(podsText('1000')),
-  bulk: () =>
-    bulk({
-      sets: only(Object.keys(LINE_SETS)),
-      megabytes: whole('megabytes', [10, 100_000], '1000'),
-      seconds: whole('seconds', SECONDS, '20'),
-    }),
   ingest: () => ingestCost(podsText('200')),
   capacity: () => capacity(podsText('300'), whole('seconds', SECONDS, '60')),
   history: () => history(podsText('5000')),
@@ -291,7 +263,7 @@ async function once(work: keyof Results): Promise<void> {
     console.log(`\n${subject}\n\n${aligned(rows)}\n\n${method.replaceAll('`', '')}`);
   }
   const counts: Record<string, unknown> = { ...result, ...(result as { readBack?: Checked }).readBack };
-  if (['stalls', 'silent'].includes(work) && Number(counts.failed) > 0) process.exitCode = EXIT_MISSED;
+  if (work === 'silent' && Number(counts.failed) > 0) process.exitCode = EXIT_MISSED;
   for (const fault of ['lost', 'twice', 'repeated', 'misplaced', 'missed', 'differing'])
     if (Number(counts[fault]) > 0) {
       log(`${fault}: ${counts[fault]}`);
@@ -324,14 +296,12 @@ async function several(series: Series): Promise<void> {
   process.exitCode = 1;
 }
 
-// In the releases, `search --only` chooses among the line sets that `bulk` now has.
-const name = `${asked.words}` === 'search' && asked.only ? 'bulk' : asked.words.join(' ');
+const name = asked.words.join(' ');
 if (asked.flags.peer && !WORKS_OF_PEERS.includes(name))
   usage(`--peer goes with ${WORKS_OF_PEERS.join(', ')}`);
 if (asked.flags.release && name === 'failover') usage('--release does not go with failover');
 if (asked.flags.release && asked.write) usage('--release does not go with --write');
 if (asked.busy && name !== 'failover') usage('--busy goes with failover');
-if (asked.down && name !== 'stalls') usage('--down goes with stalls');
 if (asked.write && name !== 'figures') usage('--write goes with figures');
 if (Object.hasOwn(SERIES, name)) await several(SERIES[name] as Series);
 else if (name !== '' && !Object.hasOwn(WORKS, name)) usage(`unknown work: ${name}`);

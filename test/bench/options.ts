@@ -13,7 +13,6 @@ const USAGE = `usage: npm run bench -- WORK [--json] [flags]
   catch-up    [--size BYTES] [--records N] [--readers N] [--rate N]   readers that catch up beside appends
   topics      [--topics N] [--groups N] [--rate N] [--seconds N]   many topics and consumer groups
   partitions  [--partitions N] [--size BYTES] [--seconds N]  many partitions against one
-  sparse      [--mebibytes N] [--batch RECORDS]              reading a topic that is 1 % of the log
   search      [--megabytes N] [--logs FOLDER] [--seconds N]  a week of pods' logs from the collector, beside VictoriaLogs
   capacity    [--megabytes N] [--logs FOLDER] [--seconds N]  cores at 10 and 100 GB of them a day, and the most for one logger
   ingest      [--megabytes N] [--logs FOLDER]                their processor time in small and large requests, beside VictoriaLogs
@@ -24,15 +23,12 @@ const USAGE = `usage: npm run bench -- WORK [--json] [flags]
   scans       [--megabytes N] [--logs FOLDER]                questions that the index cannot decide, beside 0.8.0 and VictoriaLogs
   fill        [--mebibytes N] [--logs FOLDER]                a volume that ingest fills, beside VictoriaLogs; the default of 8 GiB takes two to three hours
   growth      [--megabytes N] [--logs FOLDER]                searches in a log of ten times the size, and a rebuild of its index
-  namespaces  [--megabytes N] [--logs FOLDER]                a topic for each of 100 namespaces, against one topic
   repeats     [--megabytes N] [--logs FOLDER]                what it costs to store each of the collectors' lines once
   silent      [--megabytes N] [--topics N] [--seconds N] [--runs N] [--memory MIB]   1,000 living namespaces and N silent ones, against 40,
                                                              beside consumers, backups and searches; needs Java and Python
   trouble     [--megabytes N] [--logs FOLDER]                the list of workloads in trouble, with N MB in two hours and with a tenth
   collector   [--megabytes N] [--seconds N] [--logs DIR]     a node's collector beside a bare one; builds for minutes, once
-  events      [--pods N]                                     memory of the pod for Events in a large cluster
   export      [--megabytes N] [--logs FOLDER]                their export from a bucket to Parquet, by one worker and by two
-  bulk        [--megabytes N] [--seconds N] [--only pino,pods]   JSON lines in large bodies, beside VictoriaLogs
   arrival     [--megabytes N] [--only pino,pods]             the disk that lines take if they arrive in small pieces
   packing     [--mebibytes N]                                bytes written twice when a tenth of the log is kept
   compaction  [--mebibytes N] [--keys N]                     memory, and the delay of appends, during compaction
@@ -40,14 +36,10 @@ const USAGE = `usage: npm run bench -- WORK [--json] [flags]
   kafka       [--runs N] [--only NAME,…]  Kafka's tools and kcat, against the loggers and against Kafka
   bucket      [--mebibytes N]                                a log of ten times the volume, in an S3 server
   backups     [--topics N] [--size BYTES] [--runs N]         the requests of backups while N topics write, and their price
-  recovery    [--mebibytes N]                                start with a long log
   length      [--size BYTES] [--seconds N] [--records N]     appends, reads and starts with a long log
   idle        [--seconds N] [--members N]                    memory and processor of idle loggers
-  identity    [--runs N]                                     what a cached identity of Kubernetes adds to a request
-  reviews                                                    first rows of 50 users, with 1,000 namespaces and a slow authorizer
   ready                                                      time until a restarted follower is ready
   overload    [--size BYTES] [--seconds N] [--pending N]     twice what can be taken
-  stalls      [--stalled N] [--seconds N] [--only KIND,…] [--down]   healthy clients beside stalled ones, or a silent bucket
   worst-case  [--only NAME,…] [--bucket]  loop stalls and memory for the costliest request of each route and API
   machine                                                    the processor, and the time of an fsync
   compare     [--runs N] [--only NAME,…]  in turn with a release (client-1024, client-100, ndjson, overload, idle, ready),
@@ -73,7 +65,6 @@ const OPTIONS = {
   help: { type: 'boolean', short: 'h', default: false },
   json: { type: 'boolean', default: false },
   busy: { type: 'boolean', default: false },
-  down: { type: 'boolean', default: false },
   write: { type: 'boolean', default: false },
   bucket: { type: 'boolean', default: false },
   signal: { type: 'string', default: 'SIGKILL' },
@@ -85,7 +76,6 @@ const OPTIONS = {
   topics: { type: 'string' },
   partitions: { type: 'string', default: '100' },
   groups: { type: 'string', default: '0' },
-  batch: { type: 'string', default: '16' },
   'pause-ms': { type: 'string', default: '5' },
   size: { type: 'string' },
   seconds: { type: 'string' },
@@ -99,10 +89,8 @@ const OPTIONS = {
   megabytes: { type: 'string' },
   mebibytes: { type: 'string', default: '1024' },
   memory: { type: 'string' },
-  pods: { type: 'string' },
   keys: { type: 'string' },
   pending: { type: 'string', default: '1000' },
-  stalled: { type: 'string', default: '1000' },
 } as const;
 
 export function usage(problem: string): never {
@@ -143,7 +131,6 @@ export const asked = {
   flags,
   json: values.json === true,
   busy: values.busy === true,
-  down: values.down === true,
   write: values.write === true,
   bucket: values.bucket === true,
   signal: String(values.signal),
@@ -152,7 +139,7 @@ export const asked = {
 
 type Flag = Exclude<
   keyof typeof OPTIONS,
-  'help' | 'json' | 'write' | 'bucket' | 'busy' | 'down' | 'signal' | 'only' | 'logs' | 'peer' | 'release'
+  'help' | 'json' | 'write' | 'bucket' | 'busy' | 'signal' | 'only' | 'logs' | 'peer' | 'release'
 >;
 
 /** The integer given with `--NAME`, or its default, which can differ between benchmarks. */

@@ -7,7 +7,6 @@ import type { CompareResult } from './compare.ts';
 import type { FailoverResult } from './failover.ts';
 import type { FanoutResult } from './fanout.ts';
 import type { Gaps } from './gaps.ts';
-import { identityReport } from './identity.ts';
 import type { IdleResult } from './idle.ts';
 import type { KafkaResult } from './kafka.ts';
 import type { LengthResult } from './length.ts';
@@ -17,24 +16,17 @@ import type { OverloadResult } from './overload.ts';
 import type { PartitionsResult } from './partitions.ts';
 import { capacityReport } from './pods/capacity.ts';
 import { collectorReport } from './pods/collector.ts';
-import { eventsReport } from './pods/events.ts';
 import { exportReport } from './pods/export.ts';
 import { growthReport } from './pods/growth.ts';
 import { historyReport } from './pods/history.ts';
 import { ingestReport } from './pods/ingest.ts';
-import { namespacesReport } from './pods/namespaces.ts';
 import { repeatsReport } from './pods/repeats.ts';
 import { scansReport } from './pods/scans.ts';
 import { searchReport } from './pods/search.ts';
 import { silentReport } from './pods/silent/report.ts';
 import { troubleReport } from './pods/trouble.ts';
 import type { ReadyResult } from './ready.ts';
-import type { RecoveryResult } from './recovery.ts';
-import { reviewsReport } from './reviews.ts';
 import { arrivalReport } from './search/arrival.ts';
-import { bulkReport } from './search/bulk.ts';
-import type { SparseResult } from './sparse.ts';
-import { stallsReport } from './stalls.ts';
 import type { Row } from './table.ts';
 import type { TopicsResult } from './topics.ts';
 import type { machine, Usage } from './usage.ts';
@@ -151,16 +143,6 @@ const length = (result: LengthResult): Report =>
     'start after SIGTERM, s': result.afterStop.acknowledgedSeconds,
     'after SIGKILL, s': result.afterKill.acknowledgedSeconds,
   });
-
-const recovery = ({ mebibytes, afterStop, afterKill }: RecoveryResult): Report =>
-  oneRun(
-    `All loggers start with a log of ${exact(mebibytes)} MiB`,
-    ...Object.entries({ SIGTERM: afterStop, SIGKILL: afterKill }).map(([after, started]) => ({
-      after,
-      'ready, s': started.readySeconds,
-      'first acknowledgement, s': started.acknowledgedSeconds,
-    })),
-  );
 
 const idle = ({ loggers }: IdleResult): Report =>
   oneRun('Loggers without load', {
@@ -298,12 +280,6 @@ const REPORTS = {
   'catch-up': catchUp,
   topics,
   partitions,
-  sparse: (result: SparseResult) =>
-    oneRun(`Reading 1 MB of a topic, in batches of ${result.batch} records`, {
-      'alone in the log, ms': result.aloneMs,
-      'as 1 % of the log, ms': result.sparseMs,
-      ratio: result.ratio,
-    }),
   packing: (result: ResultOf<typeof packing>) =>
     oneRun(`A log of ${exact(result.mebibytes)} MiB with a topic that is kept for ever`, {
       'share of the log that is kept': result.keptShare,
@@ -314,24 +290,17 @@ const REPORTS = {
   merging,
   kafka,
   bucket,
-  recovery,
   length,
   idle,
   overload,
   ready: ({ medianMs }: ReadyResult) =>
     oneRun('A follower starts again', { 'until it is ready, median ms': medianMs }),
-  identity: identityReport,
-  reviews: reviewsReport,
-  stalls: stallsReport,
   search: searchReport,
-  bulk: bulkReport,
-  namespaces: namespacesReport,
   repeats: repeatsReport,
   backups: backupsReport,
   silent: silentReport,
   trouble: troubleReport,
   collector: collectorReport,
-  events: eventsReport,
   export: exportReport,
   ingest: ingestReport,
   capacity: capacityReport,

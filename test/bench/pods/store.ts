@@ -8,9 +8,8 @@ import { diskWrittenBytes, processorSeconds, untilQuiet } from '../usage.ts';
 import { send } from './requests.ts';
 
 /** What the collector sends to. */
-export const ONE_TOPIC = 'pods';
 export const BY_NAMESPACE = 'pods.{namespace}';
-/** What a search names for either. */
+/** The topic pattern that searches use. */
 export const ALL_TOPICS = 'pods*';
 
 /** The newest lines of each topic wait until they fill a block. */

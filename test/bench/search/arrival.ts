@@ -8,9 +8,10 @@ import type { Report } from '../reports.ts';
 import { Rig } from '../rig.ts';
 import { shown } from '../table.ts';
 import { LINE_SETS, type LineSet, writeLines } from './lines.ts';
-import { gaugeOf, TOPIC, untilIndexed } from './loggers.ts';
+import { gaugeOf, untilIndexed } from './loggers.ts';
 import { diskBytesOf, linesOf, textAt } from './work.ts';
 
+const TOPIC = 'lines';
 const SENDERS = 16;
 const MERGING_MAX_SECONDS = 600;
 /** The cleaner pauses between its steps. */
@@ -87,7 +88,7 @@ export async function arrival(sets: readonly string[], megabytes: number): Promi
   for (const set of sets) {
     using directory = mkdtempDisposableSync(`${tmpdir()}/dlog-bench-arrival-`);
     const path = `${directory.path}/lines.ndjson`;
-    const { sizeBytes } = writeLines(path, LINE_SETS[set] as LineSet, megabytes);
+    const sizeBytes = writeLines(path, LINE_SETS[set] as LineSet, megabytes);
     const lines = linesOf(readFileSync(path, 'utf8'));
     for (const [name, { lines: count, send, settings = {} }] of Object.entries(WAYS)) {
       const environment = { DLOG_MERGE_AFTER_MS: '1s', DLOG_PRINT_RECORDS: 'false' };

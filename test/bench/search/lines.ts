@@ -1,5 +1,5 @@
-// Two sets of log lines that answer the same questions. Both have a random trace id in each request, one error in 500 requests, and the
-// rare word in one line of 250,000.
+// Two sets of log lines. Both have a random trace id in each request, one error in 500 requests, and the rare word in one line of
+// 250,000.
 import { appendFileSync } from 'node:fs';
 import { Random } from '../../support/random.ts';
 
@@ -8,10 +8,8 @@ const SERVICES = ['checkout', 'search', 'cart', 'gateway', 'billing', 'mailer', 
 const PATHS = ['/cart', '/orders', '/products', '/session', '/invoices', '/health'];
 const STACK =
   'Error: upstream timed out\n    at send (app/client.js:41:11)\n    at handle (app/route.js:17:5)';
-export const FIRST_MS = 1_790_000_000_000;
+const FIRST_MS = 1_790_000_000_000;
 const CHUNK_CHARS = 250_000;
-/** The trace id that is searched is the last one up to this line. */
-const TRACED_LINE = 199_999;
 const MESSAGES_OF_A_SERVICE = 250;
 
 type Line = Readonly<Record<string, unknown>>;
@@ -19,15 +17,6 @@ type Line = Readonly<Record<string, unknown>>;
 export interface LineSet {
   /** Returns what makes the nth line. */
   readonly lines: (random: Random) => (n: number) => Line;
-  /** The fields that name the service, and its instance. */
-  readonly service: string;
-  readonly instance: string;
-}
-
-export interface Written {
-  readonly sizeBytes: number;
-  readonly lines: number;
-  readonly traceId: string;
 }
 
 const isRare = (n: number): boolean => n % 250_000 === 123_456;
@@ -47,8 +36,6 @@ function request(random: Random, n: number, common: Line): Line {
 
 /** Eight services with three messages. */
 const pino: LineSet = {
-  service: 'name',
-  instance: 'hostname',
   lines: (random) => (n) => {
     const name = random.pick(SERVICES);
     const hostname = `${name}-6d9f7b-${random.below(4)}`;
@@ -76,11 +63,9 @@ function messages(random: Random, words: readonly string[]): (() => string)[] {
 
 /**
  * Sixteen services with 4,000 messages, as Fluent Bit ships them from Kubernetes. Half write JSON, whose fields the shipper has lifted
- * to the top, so that both products see them. The others write plain text.
+ * to the top. The others write plain text.
  */
 const pods: LineSet = {
-  service: 'kubernetes.container_name',
-  instance: 'kubernetes.pod_name',
   lines(random) {
     const syllable = (): string => random.pick([...'bdfgklmnprstvz']) + random.pick([...'aeiou']);
     const word = (): string => Array.from({ length: 2 + random.below(3) }, syllable).join('');
@@ -113,18 +98,16 @@ const pods: LineSet = {
 
 export const LINE_SETS: Readonly<Record<string, LineSet>> = { pino, pods };
 
-export function writeLines(path: string, set: LineSet, megabytes: number): Written {
+/** Returns the size of the file in bytes. */
+export function writeLines(path: string, set: LineSet, megabytes: number): number {
   const lineAt = set.lines(new Random(1));
-  const written = { sizeBytes: 0, lines: 0, traceId: '' };
-  while (written.sizeBytes < megabytes * 1e6) {
+  let sizeBytes = 0;
+  let lines = 0;
+  while (sizeBytes < megabytes * 1e6) {
     let chunk = '';
-    for (; chunk.length < CHUNK_CHARS; written.lines += 1) {
-      const line = lineAt(written.lines);
-      if (written.lines <= TRACED_LINE && typeof line.trace_id === 'string') written.traceId = line.trace_id;
-      chunk += `${JSON.stringify(line)}\n`;
-    }
-    written.sizeBytes += chunk.length;
+    for (; chunk.length < CHUNK_CHARS; lines += 1) chunk += `${JSON.stringify(lineAt(lines))}\n`;
+    sizeBytes += chunk.length;
     appendFileSync(path, chunk);
   }
-  return written;
+  return sizeBytes;
 }

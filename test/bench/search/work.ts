@@ -1,28 +1,7 @@
-// What the logger and VictoriaLogs are asked, and how it is timed.
+// Times the queries to a logger and to VictoriaLogs.
 import { execFileSync } from 'node:child_process';
-import { open } from 'node:fs/promises';
 import { median } from '../numbers.ts';
 import { threadsMs } from '../usage.ts';
-import { RARE_WORD } from './lines.ts';
-
-export const EXPRESSION = `${RARE_WORD} \\w+ed`;
-export const SUBSTRING = RARE_WORD.slice(3, -3);
-export const WORKS = {
-  word: 'a rare word',
-  trace: 'one trace id',
-  errors: "a service's newest 100 errors",
-  substring: 'a substring',
-  expression: 'an expression',
-  common: 'counts of a common word',
-  status: 'counts of `res.statusCode:404`',
-  range: 'counts of `ms:>395`',
-  not: 'counts of `NOT completed`',
-  values: 'the values of a field',
-  p99: 'p99 of `ms` by service',
-  newest: "the newest 100 by the event's time",
-  context: 'a trace id, and the lines around it',
-} as const;
-export type Work = keyof typeof WORKS;
 
 /** Resolves with the number of lines, or the sum of the counts. All sides must find the same. */
 export type Ask = () => Promise<number>;
@@ -35,18 +14,10 @@ export interface Timed {
   readonly found: number | null;
 }
 
-export interface Figures {
-  readonly works: Readonly<Record<Work, Timed>>;
-  readonly ingestSeconds: number;
-  readonly ingestProcessorSeconds: number;
-  readonly diskBytes: number;
-}
-
 const RUNS = 5;
 const SLOW_RUNS_MS = 15_000;
 /** In the errors of the logger and of VictoriaLogs. */
 const TIME_LIMIT = /did not finish in|maxQueryDuration/;
-const BODY_BYTES = 4 * 1024 * 1024;
 
 /** An answer that a product's time limit has cut short. */
 export class TimeLimitError extends Error {}
@@ -110,18 +81,6 @@ export async function textAt(url: string, options: RequestInit = {}): Promise<st
 
 export const linesOf = (text: string): string[] => text.split('\n').filter((line) => line !== '');
 export const sum = (numbers: readonly number[]): number => numbers.reduce((all, one) => all + one, 0);
-
-/** Posts a file in bodies of whole lines, one after another, as a shipper does. */
-export async function post(path: string, url: string): Promise<void> {
-  await using file = await open(path);
-  for (let position = 0; ; ) {
-    const { buffer, bytesRead } = await file.read(Buffer.allocUnsafe(BODY_BYTES), 0, BODY_BYTES, position);
-    if (bytesRead === 0) return;
-    const body = buffer.subarray(0, buffer.lastIndexOf('\n', bytesRead - 1) + 1);
-    await textAt(url, { method: 'POST', body, headers: { 'content-type': 'application/x-ndjson' } });
-    position += body.length;
-  }
-}
 
 export const diskBytesOf = (directory: string): number =>
   1024 * Number.parseInt(execFileSync('du', ['-sk', directory], { encoding: 'utf8' }), 10);
