@@ -258,9 +258,10 @@ async function once(work: keyof Results): Promise<void> {
   const result = { work, peer, release: version, ...fsync, ...(await WORKS[work]()) };
   if (asked.json) console.log(JSON.stringify(result));
   else {
-    const { title, rows, method } = reportOf(result);
+    const { title, rows, furtherRows, method } = reportOf(result);
+    const tables = furtherRows ? [rows, furtherRows] : [rows];
     const subject = [peer ?? version, title].filter(Boolean).join(': ');
-    console.log(`\n${subject}\n\n${aligned(rows)}\n\n${method.replaceAll('`', '')}`);
+    console.log(`\n${subject}\n\n${tables.map(aligned).join('\n\n')}\n\n${method.replaceAll('`', '')}`);
   }
   const counts: Record<string, unknown> = { ...result, ...(result as { readBack?: Checked }).readBack };
   if (work === 'silent' && Number(counts.failed) > 0) process.exitCode = EXIT_MISSED;

@@ -6,6 +6,9 @@ export const quantile = (sorted: ArrayLike<number>, q: number): number =>
 
 export const round = (value: number, digits = 1): number => Number(value.toFixed(digits));
 
+export const geometricMean = (values: readonly number[]): number =>
+  Math.exp(values.reduce((sum, value) => sum + Math.log(value), 0) / values.length);
+
 export interface Quantiles {
   readonly p50Ms: number;
   readonly p99Ms: number;

@@ -13,14 +13,14 @@ const USAGE = `usage: npm run bench -- WORK [--json] [flags]
   catch-up    [--size BYTES] [--records N] [--readers N] [--rate N]   readers that catch up beside appends
   topics      [--topics N] [--groups N] [--rate N] [--seconds N]   many topics and consumer groups
   partitions  [--partitions N] [--size BYTES] [--seconds N]  many partitions against one
-  search      [--megabytes N] [--logs FOLDER] [--seconds N]  a week of pods' logs from the collector, beside VictoriaLogs
+  search      [--megabytes N] [--logs FOLDER] [--seconds N]  first and repeated queries on a week of pod logs, compared with VictoriaLogs
   capacity    [--megabytes N] [--logs FOLDER] [--seconds N]  cores at 10 and 100 GB of them a day, and the most for one logger
-  ingest      [--megabytes N] [--logs FOLDER]                their processor time in small and large requests, beside VictoriaLogs
+  ingest      [--megabytes N] [--logs FOLDER]                their CPU time in small and large requests, beside VictoriaLogs
   history     [--megabytes N] [--logs FOLDER]                a month in a bucket, searched from a new volume
   volume      [--mebibytes N] [--logs FOLDER]                three full volumes beside 0.7.0: searches, an upgrade, a wiped logger; needs 20 GB
   neighbours  [--logs FOLDER]                                a short search and the indexer beside costly scans
   writes      [--logs FOLDER]                                a full log's writes, by flush interval and size of the volume
-  scans       [--megabytes N] [--logs FOLDER]                questions that the index cannot decide, beside 0.8.0 and VictoriaLogs
+  scans       [--megabytes N] [--logs FOLDER]                queries that must read the log lines, compared with VictoriaLogs
   fill        [--mebibytes N] [--logs FOLDER]                a volume that ingest fills, beside VictoriaLogs; the default of 8 GiB takes two to three hours
   growth      [--megabytes N] [--logs FOLDER]                searches in a log of ten times the size, and a rebuild of its index
   repeats     [--megabytes N] [--logs FOLDER]                what it costs to store each of the collectors' lines once
@@ -37,7 +37,7 @@ const USAGE = `usage: npm run bench -- WORK [--json] [flags]
   bucket      [--mebibytes N]                                a log of ten times the volume, in an S3 server
   backups     [--topics N] [--size BYTES] [--runs N]         the requests of backups while N topics write, and their price
   length      [--size BYTES] [--seconds N] [--records N]     appends, reads and starts with a long log
-  idle        [--seconds N] [--members N]                    memory and processor of idle loggers
+  idle        [--seconds N] [--members N]                    memory and CPU use of idle loggers
   ready                                                      time until a restarted follower is ready
   overload    [--size BYTES] [--seconds N] [--pending N]     twice what can be taken
   worst-case  [--only NAME,…] [--bucket]  loop stalls and memory for the costliest request of each route and API

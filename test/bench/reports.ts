@@ -40,6 +40,8 @@ export interface Report {
   /** What was measured, with the settings that are easily forgotten. */
   readonly title: string;
   readonly rows: readonly Row[];
+  /** A second table, for figures that need other columns. */
+  readonly furtherRows?: readonly Row[];
   /** How many runs the figures come from, and what else a reader must know. */
   readonly method: string;
   /** Columns, and rows by their `figure`, that only the terminal shows. So does a column `goal`. */

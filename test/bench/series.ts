@@ -53,6 +53,7 @@ export const SERIES: Readonly<Record<string, Series>> = {
       'http --seconds 5',
     ],
     'peers-takeover': Object.values(TAKEOVERS),
+    search: ['search --megabytes 200 --seconds 2'],
     scans: ['scans'],
     neighbours: ['neighbours'],
     writes: ['writes'],
@@ -66,7 +67,6 @@ export const SERIES: Readonly<Record<string, Series>> = {
     arrival: ['arrival --megabytes 50'],
     cleaning: five('compaction --mebibytes 64 --keys 50000', 'merging --mebibytes 24'),
     bucket: five('bucket --mebibytes 200'),
-    search: ['search --megabytes 200 --seconds 2'],
     volume: ['volume'],
     collector: ['collector'],
     export: ['export --megabytes 100'],
@@ -139,16 +139,22 @@ export async function runSeries(series: Series, { measure, print, write }: Serie
       }
     const { shared, labels } = factored([...reports.keys()]);
     const runs = [...reports.values()];
-    const rows = runs.flatMap((some, at) => mediansOf(some).map((row) => ({ command: labels[at], ...row })));
+    const rowsOf = (table: 'rows' | 'furtherRows'): Row[] =>
+      runs.flatMap((some, at) =>
+        mediansOf(some.map((report) => report[table] ?? [])).map((row) => ({ command: labels[at], ...row })),
+      );
+    const rows = rowsOf('rows');
+    const tables = [rows, rowsOf('furtherRows')].filter(({ length }) => length > 0);
     const methods = new Set(runs.flatMap((some) => some.map(({ method }) => methodOf(method, some.length))));
     const portable = shared.replace(/ --logs \S+/, ' --logs FOLDER');
     const caption = [`Command: \`npm run bench -- ${portable}\`.`, ...methods].join(' ');
     const seconds = Math.round((performance.now() - startMs) / 1000);
-    print(`\n${name} (${seconds} s)\n\n${aligned(rows)}\n\n${caption}`.replaceAll('`', ''));
+    print([`\n${name} (${seconds} s)`, ...tables.map(aligned), caption.replaceAll('`', '')].join('\n\n'));
     if (failed.includes(name)) continue;
     const diagnostics = runs.flat().flatMap((report) => report.diagnostics ?? []);
     const bars = CHARTS[name];
-    const table = bars ? barChart(rows, bars) : `${markdown(pageRows(rows, diagnostics))}\n\n${caption}`;
+    const pageTables = tables.map((some) => markdown(pageRows(some, diagnostics)));
+    const table = bars ? barChart(rows, bars) : [...pageTables, caption].join('\n\n');
     await write({ name, table });
   }
   return failed;
@@ -166,12 +172,12 @@ function pageRows(rows: readonly Row[], diagnostics: readonly string[]): Row[] {
 }
 
 /** The rows of one command, with the median of each figure over its runs. */
-function mediansOf(runs: readonly Report[]): Row[] {
-  return (runs[0]?.rows ?? []).map((row, at) =>
+function mediansOf(runs: readonly (readonly Row[])[]): Row[] {
+  return (runs[0] ?? []).map((row, at) =>
     Object.fromEntries(
       Object.entries(row).map(([column, cell]) => [
         column,
-        typeof cell === 'number' ? median(runs.map(({ rows }) => Number(rows[at]?.[column]))) : cell,
+        typeof cell === 'number' ? median(runs.map((rows) => Number(rows[at]?.[column]))) : cell,
       ]),
     ),
   );

@@ -16,6 +16,9 @@ export const shown = (cell: Cell): string =>
 export const published = (cell: Cell): string =>
   typeof cell === 'number' ? TWO_DIGITS.format(cell) : (cell ?? '');
 
+/** Formats text as inline code. The text may contain single backticks. */
+export const code = (text: string): string => (text.includes('`') ? `\`\` ${text} \`\`` : `\`${text}\``);
+
 /** The headings and the rows, without empty columns. A single row is turned into a list, which fits any screen. */
 function gridOf(rows: readonly Row[], format: (cell: Cell) => string): string[][] {
   const headings = [...new Set(rows.flatMap(Object.keys))].filter((heading) =>
@@ -41,7 +44,9 @@ export function aligned(rows: readonly Row[]): string {
 
 export function markdown(rows: readonly Row[]): string {
   const [head = [], ...body] = gridOf(rows, published);
-  return tableOf(head, body);
+  // A pipe ends a cell, even inside backticks.
+  const escaped = body.map((row) => row.map((cell) => cell.replaceAll('|', '\\|')));
+  return tableOf(head, escaped);
 }
 
 export function tableOf(head: readonly string[], rows: readonly (readonly string[])[]): string {

@@ -16,13 +16,7 @@ const NODE_OPTIONS = '--max-semi-space-size=8';
 const LEADER = 'http://distributed-logger-leader.default.svc:8080';
 
 /** `api` is where the Collector sends, and `values` are those of the chart's `collector`. */
-export async function eventsPod({
-  directory,
-  kubeConfig,
-  api,
-  values = {},
-  watcher = programFile('events'),
-}) {
+export async function eventsPod({ directory, kubeConfig, api, values = {} }) {
   const objects = await render({ values: { collector: { enabled: true, events: true, ...values } } });
   const [port, metricsPort] = await freePorts(2);
   const text = get(objects, 'ConfigMap', 'distributed-logger-events').data['config.yaml'];
@@ -36,6 +30,7 @@ export async function eventsPod({
   await writeFile(KUBECONFIG, kubeConfig);
   const { containers } = get(objects, 'Deployment', 'distributed-logger-events').spec.template.spec;
   const { command } = containers.find(({ name }) => name === 'watcher');
+  const watcher = programFile('events');
   const commands = [
     [await buildCollector(), `--config=${configFile}`],
     [process.execPath, ...command.slice(1, -1), watcher, `http://127.0.0.1:${port}/v1/logs`, 'position'],
@@ -43,13 +38,11 @@ export async function eventsPod({
   let children: ChildProcess[] = [];
   return {
     metrics: async () => (await fetch(`http://127.0.0.1:${metricsPort}/metrics`)).text(),
-    /** Returns the ids of the Collector and of the watcher. */
-    start(): number[] {
+    start(): void {
       children = commands.map(([program, ...args]) =>
         spawn(program, args, { env: { KUBECONFIG, NODE_OPTIONS }, stdio: ['ignore', 2, 2] }),
       );
       for (const child of children) guardChild(child);
-      return children.map(({ pid }) => pid);
     },
     stop: (signal: NodeJS.Signals) =>
       Promise.all(children.map((child) => child.kill(signal) && once(child, 'close'))),

@@ -1,4 +1,4 @@
-// What a steady 10 and 100 GB of pods' text a day cost each of three loggers, and the most that one logger takes on two cores.
+// What a steady 10 and 100 GB of pod logs a day cost each of three loggers, and the most that one logger takes on two cores.
 import { execFileSync } from 'node:child_process';
 import { availableParallelism } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -20,7 +20,7 @@ async function nextRequests(workload: Workload, megabytes: number): Promise<Buff
   return await requestsOf(workload.polls(workload.textBytes / 1e6 + megabytes));
 }
 
-/** `used` has the processor seconds of each logger, the leader first. */
+/** `used` has the CPU seconds of each logger, the leader first. */
 async function usedDuring(rig: Rig, work: () => Promise<unknown>) {
   const leader = await rig.leader();
   const pids = [leader, ...rig.loggers.others(leader)].map(({ pid }) => pid as number);
@@ -100,20 +100,21 @@ export async function capacity(options: TextOptions, pacedSeconds: number) {
 }
 
 export const capacityReport = (run: Awaited<ReturnType<typeof capacity>>): Report => ({
-  title: "Pods' logs that loggers store and index",
+  title: 'Capacity for storing and indexing pod logs',
   rows: [
     {
       'cores at 10 GB a day, leader': run.at10.leader,
       'cores at 10 GB a day, follower': run.at10.follower,
       'cores at 100 GB a day, leader': run.at100.leader,
       'cores at 100 GB a day, follower': run.at100.follower,
-      'one logger on two cores, lines a second at most': run.alone.linesPerSecond,
-      'one logger on two cores, GB of text a day at most': (run.alone.bytesPerSecond / 1e9) * SECONDS_PER_DAY,
-      'records and index, share of the text': run.diskBytes / run.textBytes,
-      'records alone, share of the text': (run.diskBytes - run.indexBytes) / run.textBytes,
+      'highest rate of one logger on two cores, lines a second': run.alone.linesPerSecond,
+      'highest rate of one logger on two cores, GB of text a day':
+        (run.alone.bytesPerSecond / 1e9) * SECONDS_PER_DAY,
+      'size of records and index ÷ size of the text': run.diskBytes / run.textBytes,
+      'size of records ÷ size of the text': (run.diskBytes - run.indexBytes) / run.textBytes,
       ...Object.fromEntries(
         GIGABYTES_PER_DAY.map((gigabytes) => [
-          `days on 8 GiB at ${gigabytes} GB a day`,
+          `days of pod logs on an 8 GiB volume at ${gigabytes} GB a day`,
           historyDays(gigabytes, (run.diskBytes - run.indexBytes) / run.textBytes),
         ]),
       ),
@@ -126,8 +127,8 @@ export const capacityReport = (run: Awaited<ReturnType<typeof capacity>>): Repor
     ...['10', '100'].flatMap((rate) =>
       ['leader', 'follower'].map((role) => `cores at ${rate} GB a day, ${role}`),
     ),
-    'days on 8 GiB at 1 GB a day',
-    'days on 8 GiB at 50 GB a day',
+    'days of pod logs on an 8 GiB volume at 1 GB a day',
+    'days of pod logs on an 8 GiB volume at 50 GB a day',
     'peak memory of a logger, MiB',
   ],
 });

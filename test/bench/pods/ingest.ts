@@ -13,8 +13,8 @@ import { FULL_POLL_MS, type TextOptions, textName, Workload } from './workload.t
 
 /** Each goal is a multiple of VictoriaLogs' processor time. */
 const SIZES = [
-  { name: "a quiet node's", pollMs: undefined, goal: 3 },
-  { name: "a busy node's", pollMs: FULL_POLL_MS, goal: 2 },
+  { name: 'from a quiet node', pollMs: undefined, goal: 3 },
+  { name: 'from a busy node', pollMs: FULL_POLL_MS, goal: 2 },
 ];
 
 async function oneLogger(requests: readonly Buffer[]) {
@@ -52,16 +52,16 @@ export async function ingestCost(options: TextOptions) {
 }
 
 export const ingestReport = ({ text, megabytes, sizes }: Awaited<ReturnType<typeof ingestCost>>): Report => ({
-  title: "CPU time for pods' lines",
+  title: 'CPU time for ingesting pod logs',
   rows: sizes.map(({ name, goal, requestLines, requestBytes, own, peer }) => ({
     requests: name,
-    'lines a request': requestLines,
-    'KB a request': requestBytes / 1000,
+    'lines per request': requestLines,
+    'KB per request': requestBytes / 1000,
     'logger, CPU s': own.ingestProcessorSeconds,
     'VictoriaLogs, CPU s': peer.ingestProcessorSeconds,
     ratio: own.ingestProcessorSeconds / peer.ingestProcessorSeconds,
     goal,
-    "the logger's peak memory, MiB": own.peakMiB,
+    'peak memory of the logger, MiB': own.peakMiB,
   })),
   method: `One run with ${shown(megabytes)} MB of ${text}, until all is indexed and merged.`,
 });

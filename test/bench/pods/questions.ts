@@ -1,19 +1,23 @@
-// What the page and Grafana ask a logger, each beside the same question in VictoriaLogs' language.
+// The queries that the web UI and Grafana send to a logger, each paired with the same query in the language of VictoriaLogs.
 import { RARE_WORD } from '../search/lines.ts';
 import { type Ask, linesOf, sum, type Timed, TimeLimitError, textAt, unasked } from '../search/work.ts';
 import type { Terms } from './terms.ts';
 
 type Query = Record<string, string>;
 export type Asks = Record<string, Ask>;
+/** `example` is the query text or LogQL log selection that tables show. A request without either shows its route. */
+export type OwnAsk = Ask & { readonly example: string };
+
+const shownAs = (example: string, ask: Ask): OwnAsk => Object.assign(ask, { example });
 
 /** The two products name fields and labels, find patterns and cut steps differently, so these counts differ. */
 const UNCOMPARED = [
-  'the list of fields',
-  'the labels',
-  'patterns',
-  'a quantile with `unwrap`',
-  "the last hour's fields",
-  "the last hour's patterns",
+  'field list',
+  'Loki API: label names',
+  'log patterns',
+  'LogQL: p99 of a JSON field',
+  'field list, last hour',
+  'log patterns, last hour',
 ];
 /** How rows, aggregations and LogQL say that their time was up. */
 const CUT_SHORT = /"reason":"timeout"|"time-limit"|"sampled":true|[Tt]he time limit was reached/;
@@ -24,7 +28,8 @@ function stepSeconds({ sinceMs, untilMs }: Terms): number {
   return untilMs - sinceMs > 3 * HOUR_MS ? 60 : 10;
 }
 
-export function loggerAt(api: string, topics: string, terms: Terms) {
+/** By default, each request is reworded, so that none is answered from cached block results. */
+export function loggerAt(api: string, topics: string, terms: Terms, reword = unasked) {
   const [since, until, step] = [String(terms.sinceMs), String(terms.untilMs), `${stepSeconds(terms)}s`];
   const whole = async (url: string, options?: RequestInit): Promise<string> => {
     const text = await textAt(url, options);
@@ -33,7 +38,7 @@ export function loggerAt(api: string, topics: string, terms: Terms) {
   };
   const search = (route: string, query: Query): Promise<string> =>
     whole(
-      `${api}/api/v1/search${route}?${new URLSearchParams({ topic: topics, since, until, ...unasked(query) })}`,
+      `${api}/api/v1/search${route}?${new URLSearchParams({ topic: topics, since, until, ...reword(query) })}`,
     );
   const loki = async (route: string, query: Query = {}) => {
     // A step counts the lines before it, so the last lines need one more.
@@ -41,7 +46,7 @@ export function loggerAt(api: string, topics: string, terms: Terms) {
     const parameters = new URLSearchParams({
       start: `${since}000000`,
       end: `${end}000000`,
-      ...unasked(query),
+      ...reword(query),
     });
     return JSON.parse(
       await whole(`${api}/loki/api/v1/${route}?${parameters}`, { headers: { 'x-scope-orgid': topics } }),
@@ -49,29 +54,40 @@ export function loggerAt(api: string, topics: string, terms: Terms) {
   };
   const values = async (query: Query): Promise<[unknown, string][]> =>
     (await loki('query_range', query)).result.flatMap((series: { values: unknown[] }) => series.values);
+  const total = async (query: string): Promise<number> =>
+    sum((await values({ query, step })).map(([, count]) => Number(count)));
   return {
-    rows: (q: string) => async () =>
-      linesOf(await search('', { q, sort: 'time', limit: '100', fields: 'true', highlight: 'true' })).filter(
-        (row) => !/^\{"(end|progress)"/.test(row),
-      ).length,
-    counts: (q: string) => async () => JSON.parse(await search('/counts', { q, buckets: '100' })).matches,
-    fields: async () =>
-      JSON.parse(await search('/fields', { limit: '200', values: '5', sample: '5000' })).fields.length,
-    entries: (query: string) => async () => (await values({ query, limit: '1000' })).length,
-    volume: (selection: string) => async () => {
-      const query = `sum by (level, detected_level) (count_over_time(${selection} | drop __error__ [${step}]))`;
-      return sum((await values({ query, step })).map(([, count]) => Number(count)));
-    },
-    patterns: async () => JSON.parse(await search('/patterns', { limit: '50' })).patterns.length,
-    total: (by: string, selection: string) => async () => {
-      const query = `sum by (${by}) (count_over_time(${selection} [${step}]))`;
-      return sum((await values({ query, step })).map(([, count]) => Number(count)));
-    },
-    p99: (selection: string) => async () => {
-      const query = `quantile_over_time(0.99, ${selection} [${step}]) by (namespace)`;
-      return (await values({ query, step })).length;
-    },
-    list: (route: string) => async () => (await loki(route)).length,
+    rows: (q: string) =>
+      shownAs(q || '/search?sort=time', async () => {
+        const text = await search('', { q, sort: 'time', limit: '100', fields: 'true', highlight: 'true' });
+        return linesOf(text).filter((row) => !/^\{"(end|progress)"/.test(row)).length;
+      }),
+    counts: (q: string) =>
+      shownAs(
+        q || '/search/counts',
+        async () => JSON.parse(await search('/counts', { q, buckets: '100' })).matches,
+      ),
+    fields: shownAs('/search/fields', async () => {
+      const text = await search('/fields', { limit: '200', values: '5', sample: '5000' });
+      return JSON.parse(text).fields.length;
+    }),
+    entries: (query: string) => shownAs(query, async () => (await values({ query, limit: '1000' })).length),
+    volume: (selection: string) =>
+      shownAs(selection, () =>
+        total(`sum by (level, detected_level) (count_over_time(${selection} | drop __error__ [${step}]))`),
+      ),
+    patterns: shownAs(
+      '/search/patterns',
+      async () => JSON.parse(await search('/patterns', { limit: '50' })).patterns.length,
+    ),
+    total: (by: string, selection: string) =>
+      shownAs(selection, () => total(`sum by (${by}) (count_over_time(${selection} [${step}]))`)),
+    p99: (selection: string) =>
+      shownAs(selection, async () => {
+        const query = `quantile_over_time(0.99, ${selection} [${step}]) by (namespace)`;
+        return (await values({ query, step })).length;
+      }),
+    list: (route: string) => shownAs(`/${route}`, async () => (await loki(route)).length),
   };
 }
 
@@ -103,10 +119,16 @@ export function peerAt(url: string, terms: Terms, period: Query = {}) {
   };
 }
 
-function pairsOf(url: string, topics: string, terms: Terms): Record<string, [own: Ask, peer: Ask]> {
-  const [own, peer] = [loggerAt(url, topics, terms), peerAt(url, terms)];
+function pairsOf(
+  url: string,
+  topics: string,
+  terms: Terms,
+  reword = unasked,
+): Record<string, [own: OwnAsk, peer: Ask]> {
+  const own = loggerAt(url, topics, terms, reword);
+  const peer = peerAt(url, terms);
   const lastHour = { ...terms, sinceMs: Math.max(terms.sinceMs, terms.untilMs - HOUR_MS) };
-  const ownHour = loggerAt(url, topics, lastHour);
+  const ownHour = loggerAt(url, topics, lastHour, reword);
   const peerHour = peerAt(url, lastHour, { start: new Date(lastHour.sinceMs).toISOString() });
   const { busyPod, quietPod, word, phrase, address, commonText, text, traceId, uuid } = terms;
   const selectors = (name: string): string[] => [`{namespace="${name}"}`, `{k8s.namespace.name="${name}"}`];
@@ -117,82 +139,90 @@ function pairsOf(url: string, topics: string, terms: Terms): Record<string, [own
   const expression = ` ${word} [a-z]+ [0-9]+`;
   const idStart = traceId.slice(0, 8);
   return {
-    'the newest 100': [own.rows(''), peer.newest('*')],
-    "the page's histogram": [own.counts(''), peer.counts('*')],
-    'the list of fields': [own.fields, peer.fields],
-    "the last hour's newest 100": [ownHour.rows(''), peerHour.newest('*')],
-    "the last hour's histogram": [ownHour.counts(''), peerHour.counts('*')],
-    "the last hour's fields": [ownHour.fields, peerHour.fields],
-    "the last hour's patterns": [ownHour.patterns, peerHour.patterns],
-    "a busy pod's errors": [
+    'newest 100 lines': [own.rows(''), peer.newest('*')],
+    'histogram in the web UI': [own.counts(''), peer.counts('*')],
+    'field list': [own.fields, peer.fields],
+    'newest 100 lines, last hour': [ownHour.rows(''), peerHour.newest('*')],
+    'histogram, last hour': [ownHour.counts(''), peerHour.counts('*')],
+    'field list, last hour': [ownHour.fields, peerHour.fields],
+    'log patterns, last hour': [ownHour.patterns, peerHour.patterns],
+    'errors of a busy pod': [
       own.rows(`pod:${busyPod} level:error`),
       peer.newest(`{k8s.pod.name="${busyPod}"} severity_text:=error`),
     ],
-    'a quiet pod on the page': [own.rows(`pod:${quietPod}`), peer.newest(`{k8s.pod.name="${quietPod}"}`)],
-    'a rare word': [own.rows(RARE_WORD), peer.newest(RARE_WORD)],
-    'a trace id': [own.rows(traceId), peer.newest(traceId)],
-    'a UUID': [own.rows(uuid), peer.newest(`"${uuid}"`)],
-    'the start of an id': [own.rows(`${idStart}*`), peer.newest(`${idStart}*`)],
-    'counts of a word': [own.counts(word), peer.counts(`i(${word})`)],
-    'counts of a phrase with a number': [own.counts(`"${phrase}"`), peer.counts(`"${phrase}"`)],
-    'counts of an address': [own.counts(address), peer.counts(`"${address}"`)],
-    'counts of an expression': [own.counts(`/${expression}/`), peer.counts(`~"${expression}"`)],
-    patterns: [own.patterns, peer.patterns],
-    "Grafana's link from a trace": [
+    'lines of a quiet pod': [own.rows(`pod:${quietPod}`), peer.newest(`{k8s.pod.name="${quietPod}"}`)],
+    'lines with a rare word': [own.rows(RARE_WORD), peer.newest(RARE_WORD)],
+    'lines with a trace id': [own.rows(traceId), peer.newest(traceId)],
+    'lines with a UUID': [own.rows(uuid), peer.newest(`"${uuid}"`)],
+    'lines with an id prefix': [own.rows(`${idStart}*`), peer.newest(`${idStart}*`)],
+    'count, word': [own.counts(word), peer.counts(`i(${word})`)],
+    'count, phrase with a number': [own.counts(`"${phrase}"`), peer.counts(`"${phrase}"`)],
+    'count, IP address': [own.counts(address), peer.counts(`"${address}"`)],
+    'count, regular expression': [own.counts(`/${expression}/`), peer.counts(`~"${expression}"`)],
+    'log patterns': [own.patterns, peer.patterns],
+    'LogQL: lines with a trace id': [
       own.entries(`{namespace=~".+"} |= "${traceId}"`),
       peer.newest(traceId, 1000),
     ],
-    'a quiet pod in Grafana': [
+    'LogQL: lines of a quiet pod': [
       own.entries(`{pod="${quietPod}"}`),
       peer.newest(`{k8s.pod.name="${quietPod}"}`, 1000),
     ],
-    'a namespace with a text': [
+    'LogQL: lines with a substring': [
       own.entries(`${ours} |= "${text}"`),
       peer.newest(`${theirs} ~"${text}"`, 1000),
     ],
-    "Grafana's volume by level": [own.volume(ours), peer.counts(theirs)],
-    'volume with a text': [
+    'LogQL: count by level': [own.volume(ours), peer.counts(theirs)],
+    'LogQL: count, substring': [
       own.volume(`${ours} |= "${commonText}"`),
       peer.counts(`${theirs} ~"${commonText}"`),
     ],
-    'volume without a text': [
+    'LogQL: count, excluding a substring': [
       own.volume(`${ours} != "${commonText}"`),
       peer.counts(`${theirs} !~"${commonText}"`),
     ],
-    'volume by a field of JSON': [
+    'LogQL: count, JSON field': [
       own.volume(`${json[0]} | json | status="500"`),
       peer.counts(`${json[1]} | unpack_json fields (status) | status:=500`),
     ],
-    'volume by a field of logfmt': [
+    'LogQL: count, logfmt field': [
       own.volume(`${logfmt[0]} | logfmt | status="500"`),
       peer.counts(`${logfmt[1]} | unpack_logfmt fields (status) | status:=500`),
     ],
-    'counts by a part of a `pattern`': [
+    'LogQL: count by a `pattern` field': [
       own.total('code', `${access[0]} | pattern \`<_> "<method> <path> <_>" <code> <_>\``),
       peer.counts(`${access[1]} | extract '"<method> <path> <_>" <code> '`, 'code'),
     ],
-    'a quantile with `unwrap`': [
+    'LogQL: p99 of a JSON field': [
       own.p99(`${json[0]} | json | unwrap ms | __error__=""`),
       peer.p99(`${json[1]} | unpack_json fields (ms)`, 'ms'),
     ],
-    "a label's values": [
+    'Loki API: values of a label': [
       own.list('label/pod/values'),
       peer.list('stream_field_values', { field: 'k8s.pod.name' }),
     ],
-    'the labels': [own.list('labels'), peer.list('stream_field_names')],
+    'Loki API: label names': [own.list('labels'), peer.list('stream_field_names')],
   };
 }
 
-const sideOf = (pairs: Record<string, [Ask, Ask]>, side: 0 | 1): Asks =>
-  Object.fromEntries(Object.entries(pairs).map(([name, pair]) => [name, pair[side]]));
+export function loggerAsks(
+  api: string,
+  topics: string,
+  terms: Terms,
+  reword = unasked,
+): Record<string, OwnAsk> {
+  const pairs = Object.entries(pairsOf(api, topics, terms, reword));
+  return Object.fromEntries(pairs.map(([name, [own]]) => [name, own]));
+}
 
-export const loggerAsks = (api: string, topics: string, terms: Terms): Asks =>
-  sideOf(pairsOf(api, topics, terms), 0);
-export const peerAsks = (url: string, terms: Terms): Asks => sideOf(pairsOf(url, '', terms), 1);
+export function peerAsks(url: string, terms: Terms): Asks {
+  const pairs = Object.entries(pairsOf(url, '', terms));
+  return Object.fromEntries(pairs.map(([name, [, peer]]) => [name, peer]));
+}
 
 export const isWhole = ({ found }: Timed): boolean => found !== null;
 
-/** Counts the questions for which the two sides found different numbers of lines or ran out of time, and prints them. Any fails the run. */
+/** Counts the queries for which the two sides found different numbers of lines or ran out of time, and prints them. Any fails the run. */
 export function differing(one: Record<string, Timed>, other: Record<string, Timed>): number {
   const names = Object.keys(one).filter(
     (name) => !UNCOMPARED.includes(name) && (!isWhole(one[name]) || one[name].found !== other[name].found),

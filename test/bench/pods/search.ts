@@ -1,14 +1,23 @@
-// A week of pods' logs from the collector, and the questions of the page and of Grafana, beside VictoriaLogs.
+// Stores a week of pod logs, and compares the queries of the web UI and of Grafana with the same queries in VictoriaLogs.
 import { mkdtempDisposableSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { findVictoriaLogs } from '../../../scripts/tools/victoria-logs.ts';
 import type { Report } from '../reports.ts';
 import { appendsBeside } from '../search/loggers.ts';
 import { startVictoriaLogs } from '../search/victoria-logs.ts';
-import { allTimed, sum } from '../search/work.ts';
-import { type Row, shown } from '../table.ts';
+import { sum } from '../search/work.ts';
+import { shown } from '../table.ts';
 import { peakMiB } from '../usage.ts';
-import { differing, loggerAsks, peerAsks } from './questions.ts';
+import {
+  loggerTimes,
+  peerTimes,
+  QUERY_METHOD,
+  queryRows,
+  RUNS,
+  resourceRow,
+  timesOf,
+} from './query-times.ts';
+import { differing, loggerAsks } from './questions.ts';
 import { requestsForBoth, send } from './requests.ts';
 import { ALL_TOPICS, BY_NAMESPACE, ingest, startLoggers } from './store.ts';
 import { type Terms, termsOf } from './terms.ts';
@@ -18,10 +27,11 @@ async function oneLogger(requests: readonly Buffer[], terms: Terms, seconds: num
   await using rig = await startLoggers(1);
   const ingested = await ingest(rig, BY_NAMESPACE, requests);
   const { api, pid } = await rig.leader();
-  const asks = loggerAsks(api, ALL_TOPICS, terms);
-  const works = await allTimed(asks, pid as number);
-  const p99Ms = await appendsBeside(api, Object.values(asks), seconds);
-  return { ...ingested, works, p99Ms, peakMiB: peakMiB(pid as number) };
+  const works = await loggerTimes(api, pid, terms);
+  // VictoriaLogs gets no appends, so the memory is compared before them.
+  const comparedPeakMiB = peakMiB(pid);
+  const p99Ms = await appendsBeside(api, Object.values(loggerAsks(api, ALL_TOPICS, terms)), seconds);
+  return { ...ingested, works, p99Ms, peakMiB: comparedPeakMiB, loadedPeakMiB: peakMiB(pid) };
 }
 
 async function victoriaLogs(program: string, requests: readonly Buffer[], terms: Terms) {
@@ -30,7 +40,7 @@ async function victoriaLogs(program: string, requests: readonly Buffer[], terms:
   const ingested = await peer.ingest(() => send(`${peer.url}/insert/opentelemetry/v1/logs`, '', requests));
   return {
     ...ingested,
-    works: await allTimed(peerAsks(peer.url, terms), peer.pid),
+    works: await peerTimes(peer.url, peer.pid, terms),
     peakMiB: peakMiB(peer.pid),
   };
 }
@@ -52,7 +62,7 @@ export async function search(text: TextOptions, seconds: number) {
     terms,
     own,
     peer,
-    differing: differing(own.works, peer.works),
+    differing: sum(RUNS.map((run) => differing(timesOf(own.works, run), timesOf(peer.works, run)))),
   };
 }
 
@@ -63,38 +73,19 @@ export function searchReport({
   own,
   peer,
 }: Awaited<ReturnType<typeof search>>): Report {
-  const row = (figure: string, ours: number, theirs?: number, processorRatio?: number): Row => ({
-    figure,
-    logger: ours,
-    VictoriaLogs: theirs,
-    ratio: theirs && ours / theirs,
-    'ratio of CPU time': processorRatio,
-  });
-  const ratios = Object.entries(own.works).map(
-    ([name, one]) => one.processorMs / peer.works[name].processorMs,
-  );
   return {
-    title: "Search in pods' logs",
-    rows: [
-      row('disk, share of the text', own.diskBytes / textBytes, peer.diskBytes / textBytes),
-      row('the index alone', own.indexBytes / textBytes),
-      row(
-        'ingest until all is indexed, s',
-        own.ingestSeconds,
-        peer.ingestSeconds,
-        own.ingestProcessorSeconds / peer.ingestProcessorSeconds,
-      ),
-      ...Object.entries(own.works).map(([name, { ms, processorMs }]) =>
-        row(`${name}, ms`, ms, peer.works[name].ms, processorMs / peer.works[name].processorMs),
-      ),
-      {
-        figure: 'the geometric mean of these queries',
-        'ratio of CPU time': Math.exp(sum(ratios.map(Math.log)) / ratios.length),
-      },
-      row('p99 of 1,000 appends a second, ms', own.p99Ms.alone),
-      row('the same beside four searches, ms', own.p99Ms.beside),
-      row('peak memory, MiB', own.peakMiB, peer.peakMiB),
+    title: 'Search in pod logs',
+    rows: queryRows(own.works, peer.works),
+    furtherRows: [
+      resourceRow('ingest and indexing, CPU s', own.ingestProcessorSeconds, peer.ingestProcessorSeconds),
+      resourceRow('time until all lines are indexed, s', own.ingestSeconds, peer.ingestSeconds),
+      resourceRow('size on disk ÷ size of the text', own.diskBytes / textBytes, peer.diskBytes / textBytes),
+      resourceRow('size of the index ÷ size of the text', own.indexBytes / textBytes),
+      resourceRow('peak memory, MiB', own.peakMiB, peer.peakMiB),
+      resourceRow('p99 latency of 1,000 appends a second, ms', own.p99Ms.alone),
+      resourceRow('the same during four concurrent searches, ms', own.p99Ms.beside),
+      resourceRow('peak memory during those searches, MiB', own.loadedPeakMiB),
     ],
-    method: `${shown(textBytes / 1e6)} MB of ${text} in ${shown(lines)} lines, over a week. Each search is the median of five.`,
+    method: `One logger with ${shown(textBytes / 1e6)} MB of ${text} in ${shown(lines)} lines, spread over a week. ${QUERY_METHOD}`,
   };
 }

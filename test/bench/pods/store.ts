@@ -17,12 +17,10 @@ const TAIL_RECORDS = 20_000;
 const INDEXING_MAX_MS = 1_200_000;
 const POLL_MS = 250;
 
-/** `main` is the logger of another build. */
-export async function startLoggers(members: number, environment = {}, main?: string): Promise<Rig> {
+export async function startLoggers(members: number, environment = {}): Promise<Rig> {
   // A run lasts minutes, so its last lines must not wait as long as usual to be merged.
   const rig = await Rig.start({
     members,
-    main,
     environment: { DLOG_MERGE_AFTER_MS: '10s', DLOG_PRINT_RECORDS: 'false', ...environment },
   });
   await textAt(`${(await rig.leader()).api}/api/v1/topics/pods`, {

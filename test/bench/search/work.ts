@@ -14,8 +14,15 @@ export interface Timed {
   readonly found: number | null;
 }
 
+export interface FirstAndRepeated {
+  readonly first: Timed;
+  readonly repeated: Timed;
+}
+
 const RUNS = 5;
 const SLOW_RUNS_MS = 15_000;
+const REPEATS = 3;
+const SLOW_REPEATS_MS = 5000;
 /** In the errors of the logger and of VictoriaLogs. */
 const TIME_LIMIT = /did not finish in|maxQueryDuration/;
 
@@ -28,13 +35,24 @@ export const foundBy = (ask: Ask): Promise<number | null> =>
 
 let questions = 0;
 
-/** The same question in other words, so that a logger cannot answer it from the verdicts that it remembers. */
+/** Rewords a query without changing its result, so that a logger cannot answer it from cached block results. */
 export function unasked(parameters: Record<string, string>): Record<string, string> {
   questions += 1;
   const { q, query } = parameters;
   const space = questions.toString(2).replaceAll('0', ' ').replaceAll('1', '\t');
   if (q) return { ...parameters, q: q + space };
   return query ? { ...parameters, query: query.replace('}', `, absent_${questions}=""}`) } : parameters;
+}
+
+/** Like `unasked`, but equal requests get the same wording. A query then shares cached block results only with its own repeats. */
+export function unaskedOnce(): typeof unasked {
+  const wordings = new Map<string, Record<string, string>>();
+  return (parameters) => {
+    const key = JSON.stringify(parameters);
+    const wording = wordings.get(key) ?? unasked(parameters);
+    wordings.set(key, wording);
+    return wording;
+  };
 }
 
 async function timedOnce(ask: Ask, pid: number): Promise<Timed> {
@@ -62,6 +80,21 @@ export async function timedInTurns(sides: readonly { ask: Ask; pid: number }[]):
 }
 
 export const timed = async (ask: Ask, pid: number): Promise<Timed> => (await timedInTurns([{ ask, pid }]))[0];
+
+/** Times the first run of a query, and then takes the median of its repeats. */
+export async function firstAndRepeated(ask: Ask, pid: number): Promise<FirstAndRepeated> {
+  const first = await timedOnce(ask, pid);
+  const repeats: Timed[] = [];
+  while (repeats.length < REPEATS && sum(repeats.map(({ ms }) => ms)) < SLOW_REPEATS_MS)
+    repeats.push(await timedOnce(ask, pid));
+  return { first, repeated: mediansOf(repeats) };
+}
+
+export const FIRST_AND_REPEATED_METHOD = [
+  '*First* is a single run of a query that has not been sent before, so it cannot use cached block results.',
+  'There is no warm-up, but a query can use index data and compiled code that the rows above it have loaded.',
+  `*Repeated* is the median of the next ${REPEATS} identical requests, or of those that start within ${SLOW_REPEATS_MS / 1000} s.`,
+].join(' ');
 
 export async function allTimed<Name extends string>(
   asks: Readonly<Record<Name, Ask>>,

@@ -1,5 +1,5 @@
 // Fills a volume by real ingest. Just before the budget cuts the first lines, the logger and VictoriaLogs have the same ones, and get the
-// same questions. Then the logger alone goes on, past the point where it is full.
+// same queries. Then the logger alone goes on, past the point where it is full.
 import { mkdtempDisposableSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -8,16 +8,25 @@ import { findVictoriaLogs } from '../../../scripts/tools/victoria-logs.ts';
 import { RESERVE_BYTES } from '../../../src/limits.ts';
 import { createPodsTopic, metricsAt, onVolumesOf } from '../../support/full-volume.ts';
 import type { LoggerProcess } from '../../support/logger-process.ts';
-import { differing, isWhole, loggerAsks, peerAsks } from '../pods/questions.ts';
+import {
+  loggerTimes,
+  peerTimes,
+  QUERY_METHOD,
+  queryRows,
+  RUNS,
+  resourceRow,
+  timesOf,
+} from '../pods/query-times.ts';
+import { differing, isWhole } from '../pods/questions.ts';
 import { protobufOf } from '../pods/requests.ts';
-import { ALL_TOPICS, BY_NAMESPACE, untilUnindexedBelow } from '../pods/store.ts';
+import { BY_NAMESPACE, untilUnindexedBelow } from '../pods/store.ts';
 import { termsOf } from '../pods/terms.ts';
 import { FULL_POLL_MS, textName, Workload } from '../pods/workload.ts';
 import type { Report } from '../reports.ts';
 import { Rig } from '../rig.ts';
 import { type Peer, startVictoriaLogs } from '../search/victoria-logs.ts';
-import { allTimed, sum, type Timed } from '../search/work.ts';
-import { type Cell, type Row, shown } from '../table.ts';
+import { sum, type Timed } from '../search/work.ts';
+import { shown } from '../table.ts';
 import { diskWrittenBytes, peakMiB, processorSeconds, untilQuiet } from '../usage.ts';
 import { DEFAULT_MEMORY_BYTES, limitMemory } from './memory-limit.ts';
 
@@ -94,6 +103,12 @@ async function goOn(workload: Workload, stepBytes: number, logger: LoggerProcess
   return { writtenShare: writtenBytes / (workload.textBytes - from.textBytes), freeShare, refusals };
 }
 
+/** At this size, a time limit is a result and not a failure. The table shows it. */
+function differingIfFinished(own: Record<string, Timed>, peer: Record<string, Timed>): number {
+  const finished = Object.entries(own).filter(([name, ours]) => isWhole(ours) && isWhole(peer[name]));
+  return differing(Object.fromEntries(finished), peer);
+}
+
 export async function fillByIngest({ volumeBytes, logs, log }: FillOptions) {
   const budgetBytes = volumeBytes / 2;
   const stepBytes = Math.min(STEP.bytesMax, STEP.budgetShare * budgetBytes);
@@ -129,22 +144,18 @@ export async function fillByIngest({ volumeBytes, logs, log }: FillOptions) {
     indexBytes,
     ingestProcessorSeconds: processorSeconds(pid),
     writtenBytes: diskWrittenBytes(pid),
-    works: await allTimed(loggerAsks(api, ALL_TOPICS, terms), pid),
+    works: await loggerTimes(api, pid, terms),
   };
   const theirs = {
     ...peerIngest,
     writtenBytes: diskWrittenBytes(peer.pid),
-    works: await allTimed(peerAsks(peer.url, terms), peer.pid),
+    works: await peerTimes(peer.url, peer.pid, terms),
     peakMiB: peakMiB(peer.pid),
   };
-  log('The questions are answered. The logger goes on alone.');
+  log('The queries are finished. Only the logger receives further lines.');
   await goOn(workload, stepBytes, logger, FURTHER_SHARES.settling * textBytes);
   const full = await goOn(workload, stepBytes, logger, FURTHER_SHARES.measured * textBytes);
   await untilUnindexedBelow(api, 1);
-  // At this size, a time limit is a result. The table shows it.
-  const finished = Object.entries(own.works).filter(
-    ([name, ours]) => isWhole(ours) && isWhole(theirs.works[name]),
-  );
   return {
     text: textName(text),
     volumeBytes,
@@ -153,47 +164,41 @@ export async function fillByIngest({ volumeBytes, logs, log }: FillOptions) {
     textBytes,
     own: { ...own, full, peakMiB: peakMiB(pid) },
     peer: theirs,
-    differing: differing(Object.fromEntries(finished), theirs.works),
+    differing: sum(
+      RUNS.map((run) => differingIfFinished(timesOf(own.works, run), timesOf(theirs.works, run))),
+    ),
   };
 }
 
 export function fillReport(run: Awaited<ReturnType<typeof fillByIngest>>): Report {
   const { own, peer, textBytes } = run;
-  const row = (figure: string, ours: number, theirs?: number): Row => ({
-    figure,
-    logger: ours,
-    VictoriaLogs: theirs,
-    ratio: theirs && ours / theirs,
-  });
-  const cellOf = (work: Timed): Cell => (isWhole(work) ? work.processorMs : 'time limit');
-  const questions = Object.entries(own.works).map(([name, ours]): Row => {
-    const theirs = peer.works[name];
-    const ratio = isWhole(ours) && isWhole(theirs) ? ours.processorMs / theirs.processorMs : undefined;
-    return { figure: `${name}, ms`, logger: cellOf(ours), VictoriaLogs: cellOf(theirs), ratio };
-  });
-  const ratios = questions.flatMap(({ ratio }) => ratio ?? []);
-  const meanRatio = Math.exp(sum(ratios.map(Math.log)) / ratios.length);
+  const method = [
+    `A volume of ${shown(run.volumeBytes / 2 ** 20)} MiB with ${shown(textBytes / 1e6)} MB of ${run.text} in ${shown(run.lines)} lines.`,
+    `After the queries, the logger receives ${shown(100 * (FURTHER_SHARES.settling + FURTHER_SHARES.measured))}% more.`,
+    ...(run.isLimited ? ['A control group limits the logger to 512 MiB, including its page cache.'] : []),
+    QUERY_METHOD,
+    'The geometric means include only the queries that both products finish.',
+  ];
   return {
-    title: 'A volume that ingest has filled',
-    rows: [
-      row(
-        'records and index, share of the text',
+    title: 'A volume filled by ingest',
+    rows: queryRows(own.works, peer.works),
+    furtherRows: [
+      resourceRow('ingest and indexing, CPU s', own.ingestProcessorSeconds, peer.ingestProcessorSeconds),
+      resourceRow(
+        'size of records and index ÷ size of the text',
         (own.keptBytes + own.indexBytes) / textBytes,
         peer.diskBytes / textBytes,
       ),
-      row('ingest, s', own.ingestProcessorSeconds, peer.ingestProcessorSeconds),
-      row(
-        'bytes written ÷ text, while it fills',
+      resourceRow(
+        'bytes written ÷ size of the text, while the volume fills',
         own.writtenBytes / textBytes,
         peer.writtenBytes / textBytes,
       ),
-      row('the same once it is full', own.full.writtenShare),
-      row('the least free space then, %', 100 * own.full.freeShare),
-      row('requests refused then', own.full.refusals),
-      ...questions,
-      { figure: 'the geometric mean of the queries that both finish', ratio: meanRatio },
-      row('peak memory, MiB', own.peakMiB, peer.peakMiB),
+      resourceRow('bytes written ÷ size of the text, on the full volume', own.full.writtenShare),
+      resourceRow('lowest free space on the full volume, %', 100 * own.full.freeShare),
+      resourceRow('requests rejected on the full volume', own.full.refusals),
+      resourceRow('peak memory, MiB', own.peakMiB, peer.peakMiB),
     ],
-    method: `A volume of ${shown(run.volumeBytes / 2 ** 20)} MiB with ${shown(textBytes / 1e6)} MB of ${run.text} in ${shown(run.lines)} lines, and then ${shown(100 * (FURTHER_SHARES.settling + FURTHER_SHARES.measured))} % more. ${run.isLimited ? 'A control group limits the logger to 512 MiB, and its page cache too. ' : ''}Times are CPU time. Each search is the median of five, or of those that begin within 15 s.`,
+    method: method.join(' '),
   };
 }
