@@ -1,8 +1,9 @@
 // `npm run bench:sizing`: what the README's install costs in all, while its pods print nothing, 10 GB and 100 GB a day.
+// It then finds the highest rate that one node's collector sustains.
 // Needs IMAGE and LAB, as the faults do.
 //   -- --logs FOLDER   replays these real logs, and not generated text
 //   -- --seconds N     measures each rate for so long
-//   -- --write         writes the table in docs/reference/performance.md
+//   -- --write         writes the tables in docs/how-to/size.md
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
@@ -17,12 +18,15 @@ import { loadOptimizedCollectorImage } from '../../support/kube-images.ts';
 import { installForPods } from '../../support/kube-pods-install.ts';
 import { RECOVERY_MS, type Stack } from '../../support/kube-stack.ts';
 import { Lab } from '../lab.ts';
-import { NAMESPACES, PODS, Writers } from './writers.ts';
+import { highestRate } from './noisy-pod.ts';
+import { NAMESPACES, PODS, topicsOf, Writers } from './writers.ts';
 
 const SECONDS_PER_DAY = 86_400;
 const GIGABYTES_PER_DAY = [0, 10, 100];
-/** Before each rate is measured, so that compilers and queues have settled. */
-const WARMUP_SECONDS = 40;
+/** Sent before the first measurement. Until then, V8 is still optimizing the loggers' code, and the collectors parse lines twice. */
+const WARMUP_BYTES = 30e6;
+/** Before each rate is measured, so that the queues have settled. */
+const SETTLE_SECONDS = 40;
 /** A run lasts minutes, so merging must not wait as long as usual. */
 const MERGE_AFTER = '30s';
 /** A collector that is further behind has not done the work that is measured. */
@@ -46,7 +50,8 @@ const PART_LABELS = ['distributed-logger/role', 'distributed-logger/collects', '
 /** The release's pods with their running processes. */
 async function podsOf(stack: Stack, lab: Lab) {
   const pods = await stack.namespace.pods('app.kubernetes.io/name=distributed-logger');
-  return pods.map(({ metadata: { labels }, status }) => ({
+  return pods.map(({ metadata: { labels }, spec, status }) => ({
+    node: spec.nodeName,
     part: PART_LABELS.map((label) => labels[label]).find(Boolean),
     pids: status.containerStatuses
       .filter(({ state }) => state.running)
@@ -82,11 +87,7 @@ async function measure(stack: Stack, lab: Lab) {
 /** Stops the writers. Resolves with the size of their records once they are merged, which is what the budget counts. */
 async function finish(stack: Stack, writers: Writers): Promise<number> {
   const { name } = await stack.agreedLeader();
-  const names = writers.namespaces.map((namespace) => `pods.${namespace}`);
-  const topics = async () =>
-    JSON.parse(await stack.ask(name, '/api/v1/topics?usage=true')).topics.filter((topic) =>
-      names.includes(topic.name),
-    );
+  const topics = () => topicsOf(stack, name, writers);
   writers.setRate(0);
   await sleep(LAG_MAX_MS);
   const inTime = sum((await topics()).map(({ commit }) => commit));
@@ -122,10 +123,10 @@ function rowsOf(runs: readonly Run[], storedShare: number): string[][] {
     ['each of two followers', ...eachPod('follower')],
     ['each of three Consul servers', ...eachPod('consul')],
     ['each of three collectors', ...eachPod('collector')],
-    ['the pod for Events', ...eachPod('events')],
+    ['the pod that collects Events', ...eachPod('events')],
     ['all pods of the install', ...runs.map(({ used }) => costOf(used, sum))],
     [
-      'between the leader and both followers, GB a day (extrapolated)',
+      'traffic between the leader and both followers, GB a day (extrapolated)',
       ...runs.map(({ trafficGBPerDay }) => published(trafficGBPerDay)),
     ],
     [
@@ -146,13 +147,17 @@ const stack = await installForPods('values-pods.yaml', values, cleanup);
 lab.lowerProvisioner();
 const nodes = (await stack.loggers()).map(({ node }) => node);
 // The rest is for the checks between the rates.
-const textBytes = 1.3 * sum(GIGABYTES_PER_DAY.map(bytesPerSecondAt)) * (WARMUP_SECONDS + seconds);
+const textBytes =
+  WARMUP_BYTES + 1.3 * sum(GIGABYTES_PER_DAY.map(bytesPerSecondAt)) * (SETTLE_SECONDS + seconds);
 const text = { megabytes: textBytes / 1e6, logs: asked.logs };
-const writers = await Writers.start(text, nodes, cleanup);
+const writersCleanup = cleanup.use(new AsyncDisposableStack());
+const writers = await Writers.start(text, nodes, writersCleanup);
+writers.setRate(bytesPerSecondAt(Math.max(...GIGABYTES_PER_DAY)));
+while (writers.printedBytes < WARMUP_BYTES) await sleep(100);
 const runs = [];
 for (const gigabytes of GIGABYTES_PER_DAY) {
   writers.setRate(bytesPerSecondAt(gigabytes));
-  await sleep(WARMUP_SECONDS * 1000);
+  await sleep(SETTLE_SECONDS * 1000);
   runs.push(await measure(stack, lab));
   console.error(`${gigabytes} GB a day: ${JSON.stringify(runs.at(-1))}`);
 }
@@ -161,9 +166,23 @@ const head = [
   'part',
   ...GIGABYTES_PER_DAY.map((gigabytes) => (gigabytes ? `${gigabytes} GB a day` : 'idle')),
 ];
+const command = `npm run bench:sizing${asked.logs ? ' -- --logs FOLDER' : ''}`;
 const table = [
   tableOf(head, rowsOf(runs, storedShare)),
-  `Command: \`npm run bench:sizing${asked.logs ? ' -- --logs FOLDER' : ''}\`. One run of ${seconds} s at each rate, with ${textName(text)} from ${PODS} pods in ${NAMESPACES} namespaces. The records take ${published(storedShare)} of that text.`,
+  `Command: \`${command}\`. One run of ${seconds} s at each rate after a warm-up of ${WARMUP_BYTES / 1e6} MB, with ${textName(text)} from ${PODS} pods in ${NAMESPACES} namespaces. The records take ${published(storedShare)} of that text.`,
 ].join('\n\n');
 console.log(table);
 if (asked.write) await writeSection({ name: 'sizing', table });
+
+await writersCleanup.disposeAsync();
+const noisyText = { megabytes: WARMUP_BYTES / 1e6, logs: asked.logs };
+const noisyPod = await Writers.start(noisyText, nodes, cleanup, 1);
+const collector = (await podsOf(stack, lab)).find(
+  ({ part, node }) => part === 'collector' && node === nodes[0],
+);
+const rateTable = [
+  await highestRate(stack, noisyPod, collector.pids[0], seconds),
+  `Command: \`${command}\`. One pod prints ${textName(noisyText)} with ${published(noisyPod.bytesPerLine)} bytes a line for ${seconds} s, and the kubelet rotates and compresses its log files.`,
+].join('\n\n');
+console.log(rateTable);
+if (asked.write) await writeSection({ name: 'node-rate', table: rateTable });
