@@ -133,6 +133,17 @@ describe('the collector in the chart', () => {
     );
   });
 
+  it('walks the directories once per reader, and excludes none of the files that extraConfig includes', async () => {
+    const readersOf = async (custom) => {
+      const extraConfig = { receivers: { 'file_log/pods': custom } };
+      const { receivers } = fileOf(await collected({ collector: { extraConfig } }), 'collector');
+      return [receivers['file_log/pods'], receivers['file_log/pods:first-lines']];
+    };
+    for (const { include } of await readersOf({})) assert.deepEqual(include, ['/var/log/pods/*_*/*/*.log*']);
+    for (const { exclude } of await readersOf({ include: ['/var/log/pods/*/*/*.log.1'] }))
+      assert.equal(exclude, undefined);
+  });
+
   it('sends the second reader’s lines only where one copy is stored', async () => {
     const [all, first] = ['file_log/pods', 'file_log/pods:first-lines'];
     const extraConfig = {

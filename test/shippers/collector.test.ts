@@ -1,9 +1,9 @@
 // OpenTelemetry's Collector with the chart's configuration, on files as a container runtime writes them. test/e2e adds Kubernetes.
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { mkdir, readFile, rename, rm, symlink, writeFile } from 'node:fs/promises';
+import { mkdir, readdir, readFile, readlink, rename, rm, symlink, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
-import { dirname, join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { test } from 'node:test';
 import { gzipSync } from 'node:zlib';
@@ -184,6 +184,36 @@ test('each line is stored once, where the two receivers meet and through the kub
   assert.deepEqual((await node.stored('pods', lines.length + 1)).sort(), [...lines, 'last'].sort());
   assert.equal((await node.search('pods', 'k8s.pod.name:=web-0')).length, lines.length + 1);
 });
+
+for (const [settings, custom] of [
+  ['by default', {}],
+  ['if extraConfig replaces exclude', { exclude: ['/nothing'] }],
+] as const)
+  test(`only the kubelet’s finished log files are opened ${settings}`, async (t) => {
+    const node = await setUp(t, consul().urls, { extraConfig: { receivers: { 'file_log/pods': custom } } });
+    const finished = ['0.log', '0.log.20260131-120000', '0.log.20260131-120000.gz'];
+    const longest = '0.log.20260131-120000.gz.tmp';
+    const beginnings = Array.from(longest.slice(4), (_, at) => longest.slice(0, at + 5));
+    const others = [
+      ...beginnings.filter((name) => !finished.includes(name)),
+      ...['tmp', 'xz', 'gx', 'zst'].map((extension) => `0.log.20260131-120000.${extension}`),
+      ...['.1', '.1.gz', '.gz', '-20260131', '-20260131.gz', '~'].map((suffix) => `0.log${suffix}`),
+      ...['2026-01-31-1200', '20260131-1769860800'].map((date) => `0.log.${date}`),
+    ];
+    for (const [at, name] of [...others, ...finished].entries()) {
+      const directory = dirname(node.fileOf(`shop_web-${at}`));
+      const content = Buffer.concat(written(name));
+      await mkdir(directory, { recursive: true });
+      await writeFile(join(directory, name), name.endsWith('.gz') ? gzipSync(content) : content);
+    }
+    node.start();
+    assert.deepEqual((await node.stored('pods', finished.length)).sort(), finished);
+    // The receivers keep their files open. A file that they cannot parse would show only here.
+    const descriptors = `/proc/${node.pid()}/fd`;
+    const links = (await readdir(descriptors)).map((fd) => readlink(join(descriptors, fd)).catch(() => ''));
+    const open = (await Promise.all(links)).filter((path) => path.includes('shop_web-'));
+    assert.deepEqual(new Set(open.map((path) => basename(path))), new Set(finished));
+  });
 
 test('an exporter of extraConfig gets each line once, also behind the filter that 0.7.0 needed', async (t) => {
   const received = { plain: [], filtered: [] };

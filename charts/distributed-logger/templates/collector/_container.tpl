@@ -1,7 +1,7 @@
-{{/* What the containers for the nodes and for Events have in common. */}}
+{{/* What the containers for the nodes and for Events have in common. Takes (list $ isOnEachNode). */}}
 {{- define "distributed-logger.collectorContainer" -}}
-{{- $collector := .Values.collector -}}
-image: {{ include "distributed-logger.imageOf" (list . $collector.image "0.165.0") }}
+{{- $collector := (first .).Values.collector -}}
+image: {{ include "distributed-logger.imageOf" (list (first .) $collector.image "0.165.0") }}
 imagePullPolicy: {{ $collector.image.pullPolicy }}
 env:
   - name: NODE_NAME
@@ -12,6 +12,11 @@ env:
     valueFrom:
       fieldRef:
         fieldPath: metadata.name
+  {{- if last . }}
+  # The heap is small and each line leaves much garbage, so Go's default of 100 collects too often. 400 saves little more CPU time.
+  - name: GOGC
+    value: "200"
+  {{- end }}
   {{- with (($collector.resources).limits).memory }}
   # Go does not see the container's limit.
   - name: GOMEMLIMIT

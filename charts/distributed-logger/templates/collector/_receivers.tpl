@@ -10,25 +10,56 @@
 {{- dict "included" $included "excluded" $excluded | toJson -}}
 {{- end -}}
 
-{{/* The files of one topic. The kubelet names them /var/log/pods/NAMESPACE_POD_UID/CONTAINER/RESTARTS.log. Takes (list $ "topic"). */}}
+{{/*
+The files of one topic. The kubelet names them /var/log/pods/NAMESPACE_POD_UID/CONTAINER/RESTARTS.log, and appends .YYYYMMDD-HHMMSS and
+later .gz when it rotates them. Rotated files are read too, because the collector may have been down. Takes (list $ "topic").
+
+Each pattern of `include` walks through all directories at each poll, but `exclude` only compares names. One wide pattern is therefore
+cheaper, but it depends on `exclude`. If collector.extraConfig changes how files are selected or read, each name gets its own pattern.
+*/}}
 {{- define "distributed-logger.collectorFiles" -}}
-{{- $isCustom := include "distributed-logger.hasCustomOperators" . -}}
 {{- $namespaces := include "distributed-logger.collectorNamespaces" . | fromJson -}}
+{{- $hasCustomOperators := include "distributed-logger.hasCustomOperators" . -}}
+{{- $custom := include "distributed-logger.customReceiver" . | fromJson -}}
+{{- $isWide := not (or $hasCustomOperators (hasKey $custom "include") (hasKey $custom "exclude")) -}}
 include:
   {{- range $namespaces.included }}
+  {{- if $isWide }}
+  - /var/log/pods/{{ . }}_*/*/*.log*
+  {{- else }}
   - /var/log/pods/{{ . }}_*/*/*.log
-  # A file that was rotated while the collector was away or paused. It is recognized by its content.
   - /var/log/pods/{{ . }}_*/*/*.log.????????-??????
-  {{- if not $isCustom }}
+  {{- if not $hasCustomOperators }}
   - /var/log/pods/{{ . }}_*/*/*.log.????????-??????.gz
   {{- end }}
   {{- end }}
-{{- with $namespaces.excluded }}
+  {{- end }}
+{{- if or $isWide $namespaces.excluded }}
 exclude:
-  {{- range . }}
+  {{- if $isWide }}
+  {{- include "distributed-logger.otherFiles" . | nindent 2 }}
+  {{- end }}
+  {{- range $namespaces.excluded }}
   - /var/log/pods/{{ . }}_*/*/*
   {{- end }}
 {{- end }}
+{{- end -}}
+
+{{/* All names that match *.log* but are not the kubelet's finished log files, such as its .tmp files and the copies that logrotate makes. */}}
+{{- define "distributed-logger.otherFiles" -}}
+# No dot follows "log".
+- /var/log/pods/*/*/*.log[!.]*
+# The suffix has 0 to 14 characters, so it is shorter than a timestamp.
+- /var/log/pods/*/*/*.log.{,?}{,??}{,????}{,???????}
+# The suffix lacks the timestamp's dash.
+- /var/log/pods/*/*/*.log.????????[!-]*
+# Something other than ".gz" follows the timestamp.
+- /var/log/pods/*/*/*.log.????????-??????{[!.]*,.,.[!g]*,.g,.g[!z]*,.gz?*}
+{{- end -}}
+
+{{/* What collector.extraConfig sets in a topic's receiver, as JSON. Takes (list $ "topic"). */}}
+{{- define "distributed-logger.customReceiver" -}}
+{{- get (((first .).Values.collector.extraConfig).receivers | default dict) (printf "file_log/%s" (last .)) | default dict | toJson -}}
 {{- end -}}
 
 {{/*
@@ -36,8 +67,7 @@ Not empty if collector.extraConfig replaces the operators of a topic's receiver.
 then left out. Takes (list $ "topic").
 */}}
 {{- define "distributed-logger.hasCustomOperators" -}}
-{{- $receiver := get (((first .).Values.collector.extraConfig).receivers | default dict) (printf "file_log/%s" (last .)) -}}
-{{- if hasKey ($receiver | default dict) "operators" }}true{{ end -}}
+{{- if hasKey (include "distributed-logger.customReceiver" . | fromJson) "operators" }}true{{ end -}}
 {{- end -}}
 
 {{/* How a receiver reads the runtime's files. Takes (list $ "topic"). */}}

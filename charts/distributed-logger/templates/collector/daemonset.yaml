@@ -57,7 +57,7 @@ spec:
             - --feature-gates=stanza.synchronousLogEmitter
             # Do not add the name of a Go package to every record.
             - --feature-gates=-pkg.stanza.addDefaultScopeName
-          {{- include "distributed-logger.collectorContainer" . | nindent 10 }}
+          {{- include "distributed-logger.collectorContainer" (list . true) | nindent 10 }}
           volumeMounts:
             - name: config
               mountPath: /config

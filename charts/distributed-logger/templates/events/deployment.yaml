@@ -76,7 +76,7 @@ spec:
       containers:
         - name: collector
           args: [--config=/config/config.yaml]
-          {{- include "distributed-logger.collectorContainer" . | nindent 10 }}
+          {{- include "distributed-logger.collectorContainer" (list . false) | nindent 10 }}
           volumeMounts:
             - name: config
               mountPath: /config
