@@ -67,7 +67,12 @@ function workloads() {
   const job = { ttlSecondsAfterFinished: 0, template: podOf('Job', 0, { restartPolicy: 'Never' }) };
   return [
     ...['Deployment', 'StatefulSet', 'DaemonSet'].map((kind) =>
-      of('apps/v1', kind, { selector: { matchLabels: { kind } }, template: podOf(kind, HOUR_MS) }),
+      of('apps/v1', kind, {
+        selector: { matchLabels: { kind } },
+        template: podOf(kind, HOUR_MS),
+        // Kubernetes 1.29 requires this field.
+        ...(kind === 'StatefulSet' && { serviceName: 'none' }),
+      }),
     ),
     of('batch/v1', 'Job', job),
     of('batch/v1', 'CronJob', { schedule: '* * * * *', jobTemplate: { spec: job } }),
