@@ -45,7 +45,7 @@ const USAGE = `usage: npm run bench -- WORK [--json] [flags]
   compare     [--runs N] [--only NAME,…]  in turn with a release (client-1024, client-100, ndjson, overload, idle, ready),
                                           with NATS (nats-latency, nats-throughput), or without groups (groups)
 
-  figures     [--only SECTION,…] [--write]   the tables of docs/reference/performance.md, one after another
+  figures     [--only SECTION,…] [--write]   the tables of the manual, one after another
   details     [--only SECTION,…]             further figures, and comparisons with the releases
   scale       [--only SECTION,…]             the cost at ten times the records, topics, partitions, groups and readers
 

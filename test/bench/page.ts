@@ -4,10 +4,8 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { availableParallelism, cpus, totalmem } from 'node:os';
 import manifest from '../../package.json' with { type: 'json' };
 
-export const PAGES: readonly URL[] = [
-  new URL('../../docs/reference/performance.md', import.meta.url),
-  new URL('../../docs/how-to/size.md', import.meta.url),
-];
+export const PAGE = new URL('../../docs/reference/performance.md', import.meta.url);
+export const PAGES: readonly URL[] = [PAGE, new URL('../../docs/how-to/size.md', import.meta.url)];
 
 const BYTES_PER_GIB = 2 ** 30;
 
@@ -28,14 +26,14 @@ export async function writeSection(section: Section, pages = PAGES): Promise<voi
   const { name, table, machine = thisMachine() } = section;
   const content = `${table}\n\nMeasured with version ${manifest.version} on ${machine}.`;
   for (const page of pages) {
-    const text = replaced(await readFile(page, 'utf8'), name, content);
+    const text = withSection(await readFile(page, 'utf8'), name, content);
     if (text !== null) return writeFile(page, text);
   }
   throw new Error(`the manual has no place for ${name}`);
 }
 
 /** Null if `page` lacks the markers of `name`. */
-function replaced(page: string, name: string, content: string): string | null {
+export function withSection(page: string, name: string, content: string): string | null {
   const begin = new RegExp(`<!-- ${name}: [^\n]*-->\n`).exec(page);
   const end = page.indexOf(`<!-- end of ${name} -->`);
   if (begin === null || end < begin.index) return null;

@@ -1,4 +1,4 @@
-// The sections of docs/reference/performance.md, and the commands that measure them. Each command runs in its own process. Otherwise
+// The measured sections of the manual, and the commands that measure them. Each command runs in its own process. Otherwise
 // it would start with the heap and the compiled code of the previous one.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';

@@ -21,11 +21,6 @@ function time(ms: number): string {
   return rounded < MS_PER_SECOND ? `${rounded} ms` : `${published(rounded / MS_PER_SECOND)} s`;
 }
 
-const optionalTime = (ms: number | null): string => (ms === null ? '' : time(ms));
-const most = (values: readonly (number | null)[]): number | null => {
-  const given = values.filter((value) => value !== null);
-  return given.length === 0 ? null : Math.max(...given);
-};
 const sorted = (values: readonly (number | null)[]): number[] =>
   values.filter((value) => value !== null).toSorted((a, b) => a - b);
 const sum = (counts: Readonly<Record<string, number>>): number =>
@@ -90,7 +85,7 @@ function tableRow({ fault, runs, failed, failedRuns }: Row): string {
     [failedRuns > 0 && failedText(failedRuns), gap, failed > 0 && `${failed} failed`]
       .filter(Boolean)
       .join('; '),
-    optionalTime(most(runs.map(({ budget }) => budget?.routedMs ?? null))),
+    medianAndLongest(runs.map(({ budget }) => budget?.routedMs ?? null)),
     unknown === 0 ? plainGap : `${plainGap}; ${unknown} unknown`,
   ];
   return `| ${cells.join(' | ')} |`;
@@ -117,7 +112,7 @@ function linesVerdict(results: readonly Result[]): string {
   const [inOrder, misordered, repeated, lost] = (['inOrder', 'misordered', 'repeated', 'lost'] as const).map(
     (name) => results.reduce((total, { lines }) => total + (lines?.[name] ?? 0), 0),
   );
-  return `Of ${counted(inOrder + misordered + lost)} pods' lines: ${counted(lost)} lost, ${counted(repeated)} twice, ${counted(misordered)} out of order.`;
+  return `Of ${counted(inOrder + misordered + lost)} log lines: ${counted(lost)} lost, ${counted(repeated)} twice, ${counted(misordered)} out of order.`;
 }
 
 /** Failures come first, because the totals lack the runs that have no result. */

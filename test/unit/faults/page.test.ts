@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { PAGE, withSections } from '../../bench/page.ts';
+import { PAGE, withSection } from '../../bench/page.ts';
 import type { Fault } from '../../faults/fault.ts';
 import { FAULTS, PAIRS } from '../../faults/nemesis/index.ts';
 import {
@@ -59,7 +59,7 @@ test('shows the percentiles of each kind of failover and of all, and what became
   });
   assert.match(text, /\| a \| 50 \| 49 ms \| 99 ms \| 99 ms \| 0 \|/);
   assert.match(text, /\| all \| 100 \| 50 ms \| 99 ms \| 100 ms \| 0 \|/);
-  assert.match(text, /Of 2,000 pods' lines: 3 lost, 20 twice, 7 out of order/);
+  assert.match(text, /Of 2,000 log lines: 3 lost, 20 twice, 7 out of order/);
 });
 
 test('counts the unknown outcomes of a plain client', () => {
@@ -74,10 +74,8 @@ test('a time has two digits, and the unit that fits after rounding', () => {
 
 test('the page has places for the tables of new connections and of a lost node', () => {
   const timesMs = { default: [100, 300, 200] };
-  const text = withSections(readFileSync(PAGE, 'utf8'), [
-    { name: 'service', table: renderConnections(timesMs, false) },
-    { name: 'lost-node', table: renderLostNode([['a client', '30 s', 'gives up']]) },
-  ]);
+  const withService = withSection(readFileSync(PAGE, 'utf8'), 'service', renderConnections(timesMs, false));
+  const text = withSection(withService, 'lost-node', renderLostNode([['a client', '30 s', 'gives up']]));
   assert.equal(text.match(/^\| default \| 3 \| 200 ms, 300 ms \|$/gm)?.length, 1);
   assert.match(text, /^\| a client \| 30 s \| gives up \|$/m);
 });

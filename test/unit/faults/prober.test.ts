@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { PAGE, withSections } from '../../bench/page.ts';
+import { PAGE, withSection } from '../../bench/page.ts';
 import { failingMs } from '../../faults/clients/prober.ts';
 
 const probes = (results: string) =>
@@ -21,7 +21,7 @@ test('rejects a span that ends before the failures do, or has no calls', () => {
 });
 
 test('a new table of faults keeps the clients’ tables', () => {
-  const kept = withSections(readFileSync(PAGE, 'utf8'), [{ name: 'faults', table: 'new' }]);
+  const kept = withSection(readFileSync(PAGE, 'utf8'), 'faults', 'new');
   assert.match(kept, /^\| Java \|/m);
   assert.match(kept, /^\| failover \| runs \|/m);
   assert.doesNotMatch(kept, /^\| fault \| runs \|/m);
