@@ -41,9 +41,14 @@ const page = (results: Result[], faults: Fault[], failures: string[] = []) =>
 test('shows the median and the longest gap of several runs', () => {
   const steps = { voteMs: 5, registerMs: 20, promiseMs: 10 };
   const budget = { leadingMs: 40, steps, labelledMs: 60, routedMs: 80 };
-  const runs = [result('a', 100), result('a', 400, { budget }), result('a', 200), result('b', 100)];
+  const runs = [
+    result('a', 100, { budget: { ...budget, routedMs: 900 } }),
+    result('a', 400, { budget }),
+    result('a', 200, { budget: { ...budget, routedMs: 70 } }),
+    result('b', 100),
+  ];
   const text = page(runs, [fault('a'), fault('b')]);
-  assert.match(text, /\| a \| 3 \| 200 ms, 400 ms \| 80 ms \| {2}\|/);
+  assert.match(text, /\| a \| 3 \| 200 ms, 400 ms \| 80 ms, 900 ms \| {2}\|/);
   assert.match(text, /\| b \| 1 \| 100 ms \| {2}\|/);
   assert.match(text, /4,000 appends acknowledged: 0 lost, 0 twice, 0 out of order/);
 });
