@@ -185,12 +185,13 @@ test('each line is stored once, where the two receivers meet and through the kub
   assert.equal((await node.search('pods', 'k8s.pod.name:=web-0')).length, lines.length + 1);
 });
 
-for (const [settings, custom] of [
+for (const [settings, receivers] of [
   ['by default', {}],
-  ['if extraConfig replaces exclude', { exclude: ['/nothing'] }],
+  ['if extraConfig replaces exclude', { 'file_log/pods': { exclude: ['/nothing'] } }],
+  ['if extraConfig replaces it with a joined key', { 'file_log/pods::exclude': ['/nothing'] }],
 ] as const)
   test(`only the kubelet’s finished log files are opened ${settings}`, async (t) => {
-    const node = await setUp(t, consul().urls, { extraConfig: { receivers: { 'file_log/pods': custom } } });
+    const node = await setUp(t, consul().urls, { extraConfig: { receivers } });
     const finished = ['0.log', '0.log.20260131-120000', '0.log.20260131-120000.gz'];
     const longest = '0.log.20260131-120000.gz.tmp';
     const beginnings = Array.from(longest.slice(4), (_, at) => longest.slice(0, at + 5));

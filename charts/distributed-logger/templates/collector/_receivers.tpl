@@ -21,7 +21,9 @@ cheaper, but it depends on `exclude`. If collector.extraConfig changes how files
 {{- $namespaces := include "distributed-logger.collectorNamespaces" . | fromJson -}}
 {{- $hasCustomOperators := include "distributed-logger.hasCustomOperators" . -}}
 {{- $custom := include "distributed-logger.customReceiver" . | fromJson -}}
-{{- $isWide := not (or $hasCustomOperators (hasKey $custom "include") (hasKey $custom "exclude")) -}}
+{{- /* The Collector also accepts a nested key in the form "file_log/pods::exclude". */ -}}
+{{- $hasJoinedKey := toJson (first .).Values.collector.extraConfig | regexMatch `::(include|exclude)"` -}}
+{{- $isWide := not (or $hasCustomOperators $hasJoinedKey (hasKey $custom "include") (hasKey $custom "exclude")) -}}
 include:
   {{- range $namespaces.included }}
   {{- if $isWide }}
