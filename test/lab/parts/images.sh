@@ -18,9 +18,10 @@ build_image() {
     if [ -f "$file" ]; then flags+=(--volume "$file:$file:ro"); fi
   done
   if [ -f /etc/npmrc ]; then flags+=(--volume /etc/npmrc:/usr/local/etc/npmrc:ro); fi
+  # `npm run` adds variables with paths of this machine. In the build, they would hide the files above.
   while IFS='=' read -r variable value; do
     flags+=(--env "$variable=$value")
-  done < <(env | grep -iE '^npm_config_')
+  done < <(env | grep -iE '^npm_config_' | grep -viE '^npm_config_(globalconfig|userconfig|(global_|local_)?prefix|cache)=')
 
   buildah bud "${flags[@]}" "${@:4}" -t "$name" -f "$dockerfile" "$directory" >&2
   load_image "$name"
