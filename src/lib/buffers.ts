@@ -1,4 +1,6 @@
 import type { Writable } from 'node:stream';
+// Node 20, on which `dlog` runs too, lacks the named export that is used below.
+import workerThreads from 'node:worker_threads';
 import type { Steps } from './turns.ts';
 
 /** Smaller buffers die young, and V8 frees them soon enough. */
@@ -18,7 +20,9 @@ export function free(bytes: Buffer): void {
 export function freeWithRest(bytes: Buffer): void {
   if (bytes.length < FREED_MIN_BYTES) return;
   const { buffer } = bytes;
-  free(buffer.byteLength === Buffer.poolSize ? bytes : Buffer.from(buffer));
+  // The pool of Node 26 is larger than `poolSize`.
+  const mayBePool = buffer.byteLength === Buffer.poolSize || workerThreads.isMarkedAsUntransferable(buffer);
+  free(mayBePool ? bytes : Buffer.from(buffer));
 }
 
 /** For small buffers that wait in memory. Each would keep 64 KiB of Node's pool, of which other work has used the rest. */

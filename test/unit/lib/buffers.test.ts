@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { Writable } from 'node:stream';
 import { test } from 'node:test';
+import { markAsUntransferable } from 'node:worker_threads';
 import { free, freeWithRest, releasable, release, writeAndRelease } from '../../../src/lib/buffers.ts';
 
 test('a large buffer is empty once it is freed', () => {
@@ -22,6 +23,13 @@ test("the rest of a buffer's memory is freed with it, unless that is Node's pool
   freeWithRest(own);
   freeWithRest(pooled);
   assert.deepEqual([own.length, pooled.length], [0, 20_000]);
+});
+
+test('a pool that is larger than Buffer.poolSize, as in Node 26, is not freed', () => {
+  const pool = Buffer.alloc(Buffer.poolSize + 64);
+  markAsUntransferable(pool.buffer);
+  freeWithRest(pool.subarray(0, 20_000));
+  assert.equal(pool.length, 65_600);
 });
 
 test('a large buffer is released through any view, but only if its maker allows it', () => {
