@@ -67,6 +67,7 @@ for (const asset of ASSETS)
   });
 // The page loads swagger-ui-bundle.js, which contains it.
 await rm(`${outdir}/node_modules/@fastify/swagger-ui/static/swagger-ui.js`);
+await minifyAsset(`${outdir}/node_modules/uplot/dist/uPlot.esm.js`);
 await copyLicenses([...Object.keys(metafile.inputs), ...ASSETS.map((asset) => `node_modules/${asset}`)]);
 
 async function minify(file: string): Promise<void> {
@@ -82,6 +83,12 @@ async function minify(file: string): Promise<void> {
     lineLimit: 200,
     logOverride: { 'assign-to-constant': 'error' },
   });
+  await writeFile(file, code);
+}
+
+/** For a library that publishes its module only with comments and long names. */
+async function minifyAsset(file: string): Promise<void> {
+  const { code } = await transform(await readFile(file, 'utf8'), { minify: true, format: 'esm' });
   await writeFile(file, code);
 }
 
