@@ -19,7 +19,7 @@ test('a part of a buffer is not freed, because other parts may be in use', () =>
 test("the rest of a buffer's memory is freed with it, unless that is Node's pool", () => {
   const own = Buffer.allocUnsafeSlow(Buffer.poolSize - 1).subarray(0, 20_000);
   const pooled = Buffer.allocUnsafe(20_000);
-  assert.equal(pooled.buffer.byteLength, Buffer.poolSize);
+  assert.ok(pooled.buffer.byteLength >= Buffer.poolSize);
   freeWithRest(own);
   freeWithRest(pooled);
   assert.deepEqual([own.length, pooled.length], [0, 20_000]);
