@@ -578,7 +578,7 @@ export const SWITCHES: Readonly<Record<string, Switch>> = {
     TOPICS,
     DATASOURCE,
   ),
-  'collector.includeNamespaces': ofCollector(['shop'], '- /var/log/pods/shop_*/*/*.log', COLLECTOR_SETTINGS),
+  'collector.includeNamespaces': ofCollector(['shop'], '- /var/log/pods/shop_*/*/*.log*', COLLECTOR_SETTINGS),
   'collector.excludeNamespaces': ofCollector(['kube-*'], '- /var/log/pods/kube-*_*/*/*', COLLECTOR_SETTINGS),
   'collector.clusterName': ofCollector('prod-eu', 'k8s.cluster.name: prod-eu', COLLECTOR_SETTINGS),
   'collector.topicPerNamespace': ofCollector(
