@@ -3,7 +3,7 @@
 //   -- --only TEXT     faults whose name has this in it; may be repeated, and sets the order
 //   -- --short         the most telling ones, about 45 minutes
 //   -- --runs N        each so many times
-//   -- --strikes N     so many times within each run, for faults that take no node and no disk away
+//   -- --strikes N     so many times within each run, under one load if the fault allows that, which is faster
 //   -- --failovers N   in place of the faults, so many deletions and kills of the leader in a row
 //   -- --results FILE  where results are gathered, beside those that are there
 //   -- --write         writes the table in docs/reference/performance.md from them
@@ -24,14 +24,19 @@ import { assertNothingLost, healStanding, runFault } from './run-fault.ts';
 const EXIT_SIGNAL = 130;
 const options = optionsOf(process.argv.slice(2));
 
-const form = options.failovers ? `--failovers ${options.failovers} ` : options.short ? '--short ' : '';
+const flags = [
+  options.failovers && `--failovers ${options.failovers}`,
+  options.short && '--short',
+  options.runs > 1 && `--runs ${options.runs}`,
+  options.strikes > 1 && `--strikes ${options.strikes}`,
+].filter(Boolean);
 const measured = await earlierResults();
 
 /** Those of the results file, to which this run adds its own. */
 async function earlierResults(): Promise<Measurement> {
   const none = {
     machine: thisMachine(),
-    command: `npm run test:faults -- ${form}--write`,
+    command: ['npm run test:faults --', ...flags, '--write'].join(' '),
     results: [],
     failures: [],
   };
@@ -80,9 +85,17 @@ describe('faults', { concurrency: false }, () => {
   });
 
   const strike = async (fault: Fault, { arena, views }: Installation): Promise<void> => {
-    number += 1;
-    const run = { name: `${prefix}-${number}`, directory, strikes: options.strikes, views };
-    measured.results.push(...(await runFault(arena, fault, run)));
+    for (let strikes = options.strikes; strikes > 0; ) {
+      number += 1;
+      const results = await runFault(arena, fault, {
+        name: `${prefix}-${number}`,
+        directory,
+        strikes,
+        views,
+      });
+      measured.results.push(...results);
+      strikes -= results.length;
+    }
   };
 
   const failOver = async (strikes: number, { arena }: Installation): Promise<void> => {

@@ -34,9 +34,7 @@ export interface Run {
   readonly name: string;
   /** Where the recordings are written. */
   readonly directory: string;
-  /**
-   * How often the fault is made within one recording. Must be 1 for faults that take away a node or a disk.
-   */
+  /** How often the fault is made within one recording, unless it takes away a node or a disk, or is a pair of faults. */
   readonly strikes: number;
   readonly views?: Views;
 }
@@ -70,10 +68,7 @@ export async function runFault(
   await arena.whole();
   await arena.fresh();
   const plan = await fault.prepare(arena);
-  assert.ok(
-    strikes === 1 || (plan.lost.length === 0 && !plan.forgets && !plan.restore),
-    `"${fault.name}" is made once in a recording`,
-  );
+  const isRepeatable = plan.lost.length === 0 && !plan.forgets && !plan.restore;
   const leader = await arena.whole();
   const nodes = arena.nodes.filter((node) => !plan.lost.includes(node));
   // The first node's pod reads every logger, so prefer a node that the fault does not affect.
@@ -81,7 +76,7 @@ export async function runFault(
   const load = await startLoad(arena, name, nodes);
   try {
     const struck = [await strikeOnce(arena, fault, plan, await calmUnder(arena, leader))];
-    while (struck.length < strikes) {
+    while (isRepeatable && struck.length < strikes) {
       await arena.fresh();
       const { epoch } = await arena.recovered();
       struck.push(await strikeOnce(arena, fault, await fault.prepare(arena), epoch));
