@@ -1,6 +1,7 @@
 // The logger's side of searching. It starts the thread when that is first needed, reads the log for it, and says which topics to index.
 // If the thread dies or hangs, the searches in progress fail, and the next one starts a new thread.
 import { existsSync } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { MessageChannel, Worker } from 'node:worker_threads';
 import type { Logger } from 'pino';
 import { isMemoryShort, onMemoryCritical, plannedMemoryBytes } from '../../engine.ts';
@@ -61,6 +62,8 @@ const TIMING = {
   searchedMs: 15 * 60_000,
   /** After the thread has ended, only a search starts it sooner. */
   restartMs: 60_000,
+  /** After searches were ended for their memory, new ones wait this long. Clients that retry would otherwise start many threads a second. */
+  recoveryMs: 1000,
   /** A burst may end the thread for its memory once. Twice within this time, the limit is too low. */
   shortageMs: 10 * 60_000,
 };
@@ -109,6 +112,7 @@ export class Searches {
   #timer: NodeJS.Timeout | null = null;
   #thread: Thread | null = null;
   #restartAtMs = 0;
+  #recoveredAtMs = 0;
   #lastId = 0;
   readonly #openIds = new Set<number>();
   readonly #openRanges = new OpenRanges();
@@ -184,6 +188,8 @@ export class Searches {
     const { length } = request.ranges;
     const isWide = length > WIDE_SEARCHES.partitions;
     if (isWide) held.defer(await this.#openRanges.take(length));
+    const recoversInMs = this.#recoveredAtMs - performance.now();
+    if (recoversInMs > 0) await sleep(recoversInMs);
     if (this.#isClosed) throw new LoggerError('shutting-down');
     const thread = this.#thread ?? this.#start();
     const { calls } = thread;
@@ -266,6 +272,7 @@ export class Searches {
     const mayEnd = isExhausted || this.#openIds.size === 0;
     if (this.#thread === null || !mayEnd) return;
     this.#shortagesMs = [...this.#shortagesMs.slice(-1), performance.now()];
+    if (this.#openIds.size > 0) this.#recoveredAtMs = performance.now() + this.#timing.recoveryMs;
     this.#end(this.#thread, 'memory is short');
   };
 

@@ -67,6 +67,23 @@ it('when memory is exhausted, an open search does not keep the thread', async (t
   await assert.rejects(search.next(), { code: 'search-failed', message: /memory is short/ });
 });
 
+it('clients that retry at once while memory is exhausted start one thread a second', async (t) => {
+  const { searches, request } = await withOneLine(t);
+  const startsMs = [];
+  const noteStart = () => startsMs.push(performance.now());
+  process.on('worker', noteStart);
+  t.after(() => process.off('worker', noteStart));
+  using _ = await searches.open(request);
+  const endedMs = performance.now();
+  for (const giveUp of onMemoryCritical) giveUp(true);
+  for (const search of await Promise.all([1, 2, 3].map(() => searches.open(request)))) {
+    assert.equal((await search.next()).hits.length, 1);
+    search[Symbol.dispose]();
+  }
+  assert.equal(startsMs.length, 2);
+  assert.ok(startsMs[1] - endedMs > 900, `the next thread started after ${startsMs[1] - endedMs} ms`);
+});
+
 it('a logger warns while it keeps ending the thread for its memory, but not after one burst', async (t) => {
   const { searches, request } = await withOneLine(t);
   const check = memoryCheck(searches);
