@@ -79,18 +79,21 @@ function collectAndFree(): void {
  * Keeps garbage within the logger's memory, of which V8 knows nothing. Buffers count as heap, and as much again as full queues hold
  * would not fit a pod. Nor would a doubled heap in a process that is large for other reasons, such as the search thread. Near the
  * limit, a collection in the background is too slow: it keeps all that is allocated while it runs.
+ *
+ * Returns a function that tells how much more the process could take, at the last check, before its memory is critical.
  */
 export function limitGarbage(
   memoryBytes: number,
   limitBytes = Number.POSITIVE_INFINITY,
   socketBytes = (): number => 0,
-): void {
+): () => number {
   plannedBytes = memoryBytes;
   /** The least resident size, and the least size of all buffers, since the last forced collection. */
   let leastBytes = Number.POSITIVE_INFINITY;
   let leastBuffersBytes = Number.POSITIVE_INFINITY;
   let notBeforeMs = 0;
   let lastBytes = 0;
+  let chargedBytes = 0;
   const adapt = (): void => {
     const part = residentPart();
     const sizeBytes = part * plannedBytes;
@@ -102,7 +105,7 @@ export function limitGarbage(
     lastBytes = sizeBytes;
     if (isCrowded) (isSteady ? steadyCheck : nextCheck).refresh();
     // The container's limit also counts the kernel's socket buffers.
-    const chargedBytes = sizeBytes + socketBytes();
+    chargedBytes = sizeBytes + socketBytes();
     const isCritical = chargedBytes >= CRITICAL_PART * limitBytes;
     const isAtLimit = chargedBytes >= EXHAUSTED_PART * limitBytes;
     leastBytes = Math.min(leastBytes, sizeBytes);
@@ -129,6 +132,7 @@ export function limitGarbage(
   const nextCheck = setTimeout(adapt, CROWDED_CHECK_MS).unref();
   const steadyCheck = setTimeout(adapt, STEADY_CHECK_MS).unref();
   new PerformanceObserver(adapt).observe({ type: 'gc' });
+  return () => CRITICAL_PART * limitBytes - chargedBytes;
 }
 
 /** Whether idle threads should `shrinkHeap`. That also discards their compiled code, so it must not happen under a usual load. */

@@ -37,6 +37,8 @@ export class MemoryBudget {
   readonly arbiters = new Arbiters();
   /** Null unless `limitSockets` has taken effect. */
   sockets: SocketMemory | null = null;
+  /** How much more the whole process may take before it is close to the container's limit. */
+  spareBytes = (): number => Number.POSITIVE_INFINITY;
   readonly #accounts = new Map<Kind, Account>();
   readonly #pool: Pool;
 

@@ -184,6 +184,10 @@ export class DurableLog implements SharedLog {
     return segments.bytesFrom(Math.max(first, Math.min(offset, end)), end);
   }
 
+  get unwrittenBytes(): number {
+    return this.#parts.content.recentBatches.unwrittenBytes;
+  }
+
   append(batches: readonly Buffer[], origin: BatchOrigin = 'received'): void {
     const { fatal, content, format, writer, unwrittenMaxBytes } = this.#parts;
     fatal.check();

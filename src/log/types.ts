@@ -358,6 +358,8 @@ export interface SharedLog extends Log {
   /** See `OldRecords.confirm`. */
   confirmSaved(offset: LogOffset, ends: readonly TopicOffset[]): Promise<void>;
   bytesFrom(offset: LogOffset): number;
+  /** The size of the batches that are appended, but only in memory so far. */
+  readonly unwrittenBytes: number;
   readonly layout: LogLayout;
   /** True if the volume is full or nearly so. */
   readonly isTight: boolean;

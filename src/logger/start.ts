@@ -99,7 +99,7 @@ function planMemory(config: LoggerContext['config'], out: LoggerContext['out']):
   const plannedBytes = plannedMemoryOf(config.maxPendingBytes, limitBytes);
   const memory = new MemoryBudget(budgetOf(plannedBytes));
   memory.limitSockets(limitBytes);
-  limitGarbage(plannedBytes, limitBytes, () => memory.sockets?.heldBytes ?? 0);
+  memory.spareBytes = limitGarbage(plannedBytes, limitBytes, () => memory.sockets?.heldBytes ?? 0);
   return memory;
 }
 

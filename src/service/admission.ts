@@ -5,6 +5,7 @@ import type { Holder } from '../lib/arbiter.ts';
 import { type Clock, realClock } from '../lib/clock.ts';
 import { type AwaitedAccount, MemoryBudget } from '../lib/memory-budget.ts';
 import { SMALL_BYTES, WAITING_BODIES } from '../lib/queues.ts';
+import type { SharedLog } from '../log/index.ts';
 import type { AppendGate, AppendRefusal, AppendTicket, ArrivingTicket, Sender } from './types.ts';
 
 export interface AdmissionLimits {
@@ -19,6 +20,14 @@ export interface AdmissionLimits {
 const HEADROOM_PART = 1 / 8;
 /** While arriving requests hold more than this part, each takes room for its rest at once. Otherwise all would stop halfway. */
 const CROWDED_PART = 1 / 2;
+/** A batch that has left the log's memory is read again for each follower, the printer, the bucket and the index. */
+const COPIES = 6;
+/** While the process has no memory for the copies of a request, appends may take only this part of the limit. */
+const SHORT_PART = 1 / 2;
+/** Beside so few other appends, a request of any size may go on. */
+const QUIET_PART = 1 / 16;
+
+type Backlog = Pick<SharedLog, 'unwrittenBytes'>;
 
 /**
  * Admission control for the appends of both protocols. An append counts with the bytes that have arrived, until it is answered. So
@@ -27,12 +36,19 @@ const CROWDED_PART = 1 / 2;
  * Two further limits protect the process from appends that continue after their answer: the log rejects
  * batches while too many bytes are unwritten or the disk is full, and the driver limits the appends that it
  * holds during a transfer.
+ *
+ * These limits suit a logger that does little else. While its memory is short, large requests wait before they are read.
  */
 export class Admission implements AppendGate {
   readonly #totals: Totals;
 
-  constructor(limits: AdmissionLimits, clock: Pick<Clock, 'now'> = realClock, memory = new MemoryBudget()) {
-    this.#totals = new Totals(limits, clock, memory.of('appends'));
+  constructor(
+    limits: AdmissionLimits,
+    clock: Pick<Clock, 'now'> = realClock,
+    memory = new MemoryBudget(),
+    log: Backlog = { unwrittenBytes: 0 },
+  ) {
+    this.#totals = new Totals(limits, clock, memory, log);
   }
 
   get pending(): { readonly requests: number; readonly bytes: number } {
@@ -64,18 +80,24 @@ class Totals {
   readonly limits: AdmissionLimits;
   readonly clock: Pick<Clock, 'now'>;
   readonly memory: AwaitedAccount;
+  readonly #budget: MemoryBudget;
+  readonly #log: Backlog;
   /** The appends that have arrived. */
   requests = 0;
   /** The part of `memory.heldBytes` that belongs to the others. */
   arrivingBytes = 0;
+  /** The part of `arrivingBytes` that belongs to requests which already have room for their rest. */
+  reservedBytes = 0;
   admittedMs = Number.NEGATIVE_INFINITY;
   /** The oldest first. */
   readonly waitingBodies = new Set<AbortController>();
 
-  constructor(limits: AdmissionLimits, clock: Pick<Clock, 'now'>, memory: AwaitedAccount) {
+  constructor(limits: AdmissionLimits, clock: Pick<Clock, 'now'>, budget: MemoryBudget, log: Backlog) {
     this.limits = limits;
     this.clock = clock;
-    this.memory = memory;
+    this.memory = budget.of('appends');
+    this.#budget = budget;
+    this.#log = log;
   }
 
   get isFull(): boolean {
@@ -89,6 +111,21 @@ class Totals {
     const headroom = Math.min(this.arrivingBytes - ownArrivingBytes, parts * HEADROOM_PART * maxPendingBytes);
     return Math.max(0, this.memory.heldBytes - ownBytes + wholeBytes - maxPendingBytes - headroom);
   }
+
+  isShortFor(wholeBytes: number): boolean {
+    return wholeBytes > SMALL_BYTES && this.#budget.spareBytes() < COPIES * wholeBytes;
+  }
+
+  /**
+   * As `missingBytes`, while memory is short. It counts only what leaves without needing more room, so no requests wait for each other.
+   * That includes batches whose appends have timed out: they hold no ticket, but stay in memory until they are written.
+   */
+  missingWhileShort(wholeBytes: number): number {
+    const { maxPendingBytes } = this.limits;
+    const arrivedBytes = Math.max(this.memory.heldBytes - this.arrivingBytes, this.#log.unwrittenBytes);
+    const allowedBytes = Math.max(SHORT_PART * maxPendingBytes - wholeBytes, QUIET_PART * maxPendingBytes);
+    return Math.max(0, arrivedBytes + this.reservedBytes - allowedBytes);
+  }
 }
 
 class Ticket implements ArrivingTicket, Holder {
@@ -100,6 +137,8 @@ class Ticket implements ArrivingTicket, Holder {
   #wholeBytes: number | null = null;
   #sender: Sender | null = null;
   #waiting: AbortController | null = null;
+  /** Its part of `Totals.reservedBytes`. */
+  #reservedBytes = 0;
 
   constructor(totals: Totals) {
     this.#totals = totals;
@@ -185,13 +224,20 @@ class Ticket implements ArrivingTicket, Holder {
     return this.#totals.missingBytes(wholeBytes, hasArrived, this.held, isArriving ? this.held : 0);
   }
 
+  /** Only the bytes that are still to come can be kept out of memory. */
+  get #isShortOfMemory(): boolean {
+    const wholeBytes = this.#wholeBytes ?? 0;
+    return wholeBytes > Math.max(this.held, this.#sizeBytes) && this.#totals.isShortFor(wholeBytes);
+  }
+
   readonly #attempt = (): number => {
-    const missing = this.#missing();
-    if (missing > 0) return missing;
     const totals = this.#totals;
+    const isShort = this.#isShortOfMemory;
+    const missing = Math.max(this.#missing(), isShort ? totals.missingWhileShort(this.#wholeBytes ?? 0) : 0);
+    if (missing > 0) return missing;
     const before = this.held;
     if (this.#sizeBytes === this.#wholeBytes) this.#holdArrived();
-    else this.#holdArriving();
+    else this.#holdArriving(isShort);
     if (this.held >= before) totals.memory.add(this.held - before);
     else totals.memory.leave(before - this.held);
     return 0;
@@ -207,19 +253,26 @@ class Ticket implements ArrivingTicket, Holder {
     this.held = this.#sizeBytes;
   }
 
-  #holdArriving(): void {
+  #holdArriving(isShort: boolean): void {
     const totals = this.#totals;
     const wholeBytes = this.#wholeBytes ?? 0;
-    const isCrowded = totals.arrivingBytes > CROWDED_PART * totals.limits.maxPendingBytes;
+    const isCrowded = isShort || totals.arrivingBytes > CROWDED_PART * totals.limits.maxPendingBytes;
     const held = Math.max(this.held, this.#sizeBytes, isCrowded && wholeBytes > SMALL_BYTES ? wholeBytes : 0);
     if (this.held === 0 && held > 0) totals.memory.arbiter.watch(this);
     totals.arrivingBytes += held - this.held;
     this.held = held;
+    this.#noteReserved(held === wholeBytes ? held : 0);
+  }
+
+  #noteReserved(sizeBytes: number): void {
+    this.#totals.reservedBytes += sizeBytes - this.#reservedBytes;
+    this.#reservedBytes = sizeBytes;
   }
 
   #endArriving(): void {
     if (this.held === 0) return;
     this.#totals.arrivingBytes -= this.held;
+    this.#noteReserved(0);
     this.#totals.memory.arbiter.forget(this);
   }
 }

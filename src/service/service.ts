@@ -32,7 +32,7 @@ export class Service implements LoggerService {
     this.topics = new ServedTopics({ ...parts, waiters });
     this.cluster = new ClusterAccess({ ...parts, waiters }, this.topics.default);
     this.memory = memory;
-    this.admission = new Admission(limits, clock, memory);
+    this.admission = new Admission(limits, clock, memory, log);
     this.groups = new GroupAccess(
       groupsOfLeader({ ...parts, topics: groupTopicsOf(this.topics) }, clock),
       this.topics,

@@ -48,6 +48,13 @@ export const STALL_MUTANTS = mutantsOf({
     'missingBytes(this.#sizeBytes, hasArrived, this.held,',
     admission,
   ],
+  'large requests ignore a shortage of memory': [ADMISSION, 'COPIES * wholeBytes', '-1', admission],
+  'batches of appends that timed out count for nothing': [
+    ADMISSION,
+    'this.#log.unwrittenBytes',
+    '0',
+    admission,
+  ],
   'all readers wait for a silent bucket': [
     'src/bucket/silence.ts',
     'this.#isSilent = this.#calls > 0;',

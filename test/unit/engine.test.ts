@@ -54,6 +54,20 @@ test('garbage is collected at once only when the process grows near the limit', 
   assert.deepEqual(freed, ['freed', 'kept']);
 });
 
+test('the spare memory is what the process and its sockets leave of the critical size', () => {
+  const program = `
+    import * as engine from ${JSON.stringify(ENGINE)};
+    import { setTimeout as sleep } from 'node:timers/promises';
+    process.memoryUsage.rss = () => 300;
+    const spares = [1000, Infinity].map((limit) => engine.limitGarbage(1000, limit, () => 50));
+    await sleep(100);
+    console.log(spares.map((spare) => spare()).join());
+  `;
+  const args = ['--input-type=module', '--eval', program];
+  const { stdout, stderr } = spawnSync(process.execPath, args, { encoding: 'utf8', timeout: 60_000 });
+  assert.equal(stdout + stderr, '500,Infinity\n');
+});
+
 test('near the limit, garbage is collected when a buffer is filled, of which V8 notices nothing', () => {
   const program = `
     import * as engine from ${JSON.stringify(ENGINE)};

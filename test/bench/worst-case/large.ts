@@ -107,9 +107,7 @@ const CONTINUED_SEARCHES = large('continued-searches', 'finished+NONE', async (t
     let isSearching = true;
     const search = continued(target, paths[client++ % paths.length] as string)
       // A logger that is short of memory ends its searches. Other failures are faults.
-      .catch(({ message }) =>
-        message.includes('search-failed') ? 'search-failed' : Promise.reject(new Error(message)),
-      )
+      .catch((error) => (error.message.includes('search-failed') ? 'search-failed' : Promise.reject(error)))
       .finally(() => {
         isSearching = false;
       });

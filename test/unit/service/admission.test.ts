@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
 import fc from 'fast-check';
+import { MemoryBudget } from '../../../src/lib/memory-budget.ts';
 import { Admission } from '../../../src/service/admission.ts';
 
 const admission = () => new Admission({ maxPendingRequests: 2, maxPendingBytes: 10 });
@@ -73,14 +74,61 @@ test('while half of the limit is arriving, a request takes room for its rest at 
   assert.deepEqual(held, [4 * MiB + 1, 5 * MiB + 1]);
 });
 
+function gateWith(spareBytes, log = { unwrittenBytes: 0 }) {
+  const memory = Object.assign(new MemoryBudget(), { spareBytes });
+  return new Admission({ maxPendingRequests: 100, maxPendingBytes: 64 * MiB }, undefined, memory, log);
+}
+
+test('without memory for their copies, the largest requests are read one at a time', async () => {
+  const begun = (spareMiB) => {
+    const gate = gateWith(() => spareMiB * MiB);
+    return [1, 2, 3].map(() => gate.begin().receive(1000, 20 * MiB, SENDER));
+  };
+  assert.deepEqual(begun(120), [true, true, true]);
+  assert.deepEqual(begun(119), [true, false, false]);
+
+  const gate = gateWith(() => 0);
+  const [first, second] = [gate.begin(), gate.begin()];
+  first.receive(1000, 20 * MiB, SENDER);
+  second.receive(1000, 20 * MiB, SENDER);
+  const waiting = second.wait(true);
+  assert.equal(first.receive(20 * MiB, 20 * MiB, SENDER), true);
+  assert.equal(gate.pending.bytes, 20 * MiB);
+  first.leave();
+  assert.equal(await waiting, true);
+  assert.equal(gate.pending.bytes, 20 * MiB);
+});
+
+test('while memory is short, half of the limit is left for other requests, and all of it for those in memory', () => {
+  const gate = gateWith(() => 0);
+  gate.begin().receive(1000, 20 * MiB, SENDER);
+  let begun = 0;
+  while (gate.begin().receive(1000, MiB, SENDER)) begun += 1;
+  assert.equal(begun, 12);
+  assert.equal(gate.begin().receive(1000, 64 * 1024, SENDER), true);
+  gate.enter(30 * MiB);
+});
+
+test('while memory is short, batches that wait for the disk count although their appends have ended', () => {
+  const begins = (spareMiB, unwrittenMiB) =>
+    gateWith(() => spareMiB * MiB, { unwrittenBytes: unwrittenMiB * MiB })
+      .begin()
+      .receive(1000, 4 * MiB, SENDER);
+  assert.deepEqual([begins(0, 28), begins(0, 29), begins(24, 200)], [true, false, true]);
+});
+
 test('requests that arrive in any order all finish, within the limit', async () => {
   const request = fc.record({
     pieces: fc.integer({ min: 2, max: 10 }),
     leavesAt: fc.nat(30),
     pause: fc.nat(2),
   });
-  const property = fc.asyncProperty(fc.array(request, { maxLength: 12 }), async (requests) => {
-    const gate = new Admission({ maxPendingRequests: 3, maxPendingBytes: 10 * MiB });
+  // Memory becomes short at any moment, and stops being so.
+  const spare = fc.array(fc.constantFrom(0, Infinity), { minLength: 1 });
+  const property = fc.asyncProperty(fc.array(request, { maxLength: 12 }), spare, async (requests, spares) => {
+    let checks = 0;
+    const memory = Object.assign(new MemoryBudget(), { spareBytes: () => spares[checks++ % spares.length] });
+    const gate = new Admission({ maxPendingRequests: 3, maxPendingBytes: 10 * MiB }, undefined, memory);
     let finished = 0;
     const arrive = async ({ pieces, leavesAt, pause }: (typeof requests)[number]) => {
       const ticket = gate.begin();
@@ -96,5 +144,5 @@ test('requests that arrive in any order all finish, within the limit', async () 
     await turn();
     assert.deepEqual([finished, gate.pending], [requests.length, { requests: 0, bytes: 0 }]);
   });
-  await fc.assert(property, { seed: 1, numRuns: 300 });
+  await fc.assert(property, { seed: 1, numRuns: 1000 });
 });
