@@ -84,7 +84,7 @@ const BASE_MEMORY_BYTES = 128 * MiB;
 export const USUAL_MEMORY_BYTES = 512 * MiB;
 const USUAL_PENDING_BYTES = 64 * MiB;
 /** An append is in memory as a body, as a batch, and as garbage. */
-const COPIES = 3;
+export const COPIES = 3;
 /** Node, the heaps of its threads with full tables, and the log's own buffers. */
 const UNBUDGETED_BYTES = 256 * MiB;
 const BUDGET_MIN_BYTES = 48 * MiB;

@@ -5,6 +5,7 @@ import type { Holder } from '../lib/arbiter.ts';
 import { type Clock, realClock } from '../lib/clock.ts';
 import { type AwaitedAccount, MemoryBudget } from '../lib/memory-budget.ts';
 import { SMALL_BYTES, WAITING_BODIES } from '../lib/queues.ts';
+import { COPIES } from '../limits.ts';
 import type { SharedLog } from '../log/index.ts';
 import type { AppendGate, AppendRefusal, AppendTicket, ArrivingTicket, Sender } from './types.ts';
 
@@ -20,12 +21,8 @@ export interface AdmissionLimits {
 const HEADROOM_PART = 1 / 8;
 /** While arriving requests hold more than this part, each takes room for its rest at once. Otherwise all would stop halfway. */
 const CROWDED_PART = 1 / 2;
-/** A batch that has left the log's memory is read again for each follower, the printer, the bucket and the index. */
-const COPIES = 6;
-/** While the process has no memory for the copies of a request, appends may take only this part of the limit. */
-const SHORT_PART = 1 / 2;
-/** Beside so few other appends, a request of any size may go on. */
-const QUIET_PART = 1 / 16;
+/** While memory is short, requests are not read if more than this part waits for the disk. */
+const UNWRITTEN_PART = 1 / 4;
 
 type Backlog = Pick<SharedLog, 'unwrittenBytes'>;
 
@@ -35,9 +32,7 @@ type Backlog = Pick<SharedLog, 'unwrittenBytes'>;
  *
  * Two further limits protect the process from appends that continue after their answer: the log rejects
  * batches while too many bytes are unwritten or the disk is full, and the driver limits the appends that it
- * holds during a transfer.
- *
- * These limits suit a logger that does little else. While its memory is short, large requests wait before they are read.
+ * holds during a transfer. The log's limit is too high for a process that is short of memory, so large requests then wait for the disk.
  */
 export class Admission implements AppendGate {
   readonly #totals: Totals;
@@ -86,8 +81,6 @@ class Totals {
   requests = 0;
   /** The part of `memory.heldBytes` that belongs to the others. */
   arrivingBytes = 0;
-  /** The part of `arrivingBytes` that belongs to requests which already have room for their rest. */
-  reservedBytes = 0;
   admittedMs = Number.NEGATIVE_INFINITY;
   /** The oldest first. */
   readonly waitingBodies = new Set<AbortController>();
@@ -112,19 +105,14 @@ class Totals {
     return Math.max(0, this.memory.heldBytes - ownBytes + wholeBytes - maxPendingBytes - headroom);
   }
 
-  isShortFor(wholeBytes: number): boolean {
-    return wholeBytes > SMALL_BYTES && this.#budget.spareBytes() < COPIES * wholeBytes;
+  /** Whether the process lacks the memory for a request of this size with its copies. */
+  isShortFor(sizeBytes: number): boolean {
+    return sizeBytes > SMALL_BYTES && this.#budget.spareBytes() < COPIES * sizeBytes;
   }
 
-  /**
-   * As `missingBytes`, while memory is short. It counts only what leaves without needing more room, so no requests wait for each other.
-   * That includes batches whose appends have timed out: they hold no ticket, but stay in memory until they are written.
-   */
-  missingWhileShort(wholeBytes: number): number {
-    const { maxPendingBytes } = this.limits;
-    const arrivedBytes = Math.max(this.memory.heldBytes - this.arrivingBytes, this.#log.unwrittenBytes);
-    const allowedBytes = Math.max(SHORT_PART * maxPendingBytes - wholeBytes, QUIET_PART * maxPendingBytes);
-    return Math.max(0, arrivedBytes + this.reservedBytes - allowedBytes);
+  /** An append that has timed out holds no ticket, but its batch stays in memory until it is written. */
+  get isDiskBehind(): boolean {
+    return this.#log.unwrittenBytes > UNWRITTEN_PART * this.limits.maxPendingBytes;
   }
 }
 
@@ -137,8 +125,6 @@ class Ticket implements ArrivingTicket, Holder {
   #wholeBytes: number | null = null;
   #sender: Sender | null = null;
   #waiting: AbortController | null = null;
-  /** Its part of `Totals.reservedBytes`. */
-  #reservedBytes = 0;
 
   constructor(totals: Totals) {
     this.#totals = totals;
@@ -224,20 +210,22 @@ class Ticket implements ArrivingTicket, Holder {
     return this.#totals.missingBytes(wholeBytes, hasArrived, this.held, isArriving ? this.held : 0);
   }
 
-  /** Only the bytes that are still to come can be kept out of memory. */
-  get #isShortOfMemory(): boolean {
-    const wholeBytes = this.#wholeBytes ?? 0;
-    return wholeBytes > Math.max(this.held, this.#sizeBytes) && this.#totals.isShortFor(wholeBytes);
+  /** A request that has arrived takes no further memory by going on. */
+  get #awaitsDisk(): boolean {
+    const totals = this.#totals;
+    const neededBytes = this.#wholeBytes ?? this.#sizeBytes;
+    const isGrowing = this.#sizeBytes !== this.#wholeBytes && neededBytes > this.held;
+    return isGrowing && totals.isShortFor(neededBytes) && totals.isDiskBehind;
   }
 
   readonly #attempt = (): number => {
-    const totals = this.#totals;
-    const isShort = this.#isShortOfMemory;
-    const missing = Math.max(this.#missing(), isShort ? totals.missingWhileShort(this.#wholeBytes ?? 0) : 0);
+    // No eviction helps the disk.
+    const missing = this.#awaitsDisk ? Infinity : this.#missing();
     if (missing > 0) return missing;
+    const totals = this.#totals;
     const before = this.held;
     if (this.#sizeBytes === this.#wholeBytes) this.#holdArrived();
-    else this.#holdArriving(isShort);
+    else this.#holdArriving();
     if (this.held >= before) totals.memory.add(this.held - before);
     else totals.memory.leave(before - this.held);
     return 0;
@@ -253,26 +241,22 @@ class Ticket implements ArrivingTicket, Holder {
     this.held = this.#sizeBytes;
   }
 
-  #holdArriving(isShort: boolean): void {
+  #holdArriving(): void {
     const totals = this.#totals;
     const wholeBytes = this.#wholeBytes ?? 0;
-    const isCrowded = isShort || totals.arrivingBytes > CROWDED_PART * totals.limits.maxPendingBytes;
+    const crowdedBytes = CROWDED_PART * totals.limits.maxPendingBytes;
+    // Only one request of that size can go on at a time. While memory is short, the others must not fill it with their beginnings.
+    const isCrowded =
+      totals.arrivingBytes > crowdedBytes || (wholeBytes > crowdedBytes && totals.isShortFor(wholeBytes));
     const held = Math.max(this.held, this.#sizeBytes, isCrowded && wholeBytes > SMALL_BYTES ? wholeBytes : 0);
     if (this.held === 0 && held > 0) totals.memory.arbiter.watch(this);
     totals.arrivingBytes += held - this.held;
     this.held = held;
-    this.#noteReserved(held === wholeBytes ? held : 0);
-  }
-
-  #noteReserved(sizeBytes: number): void {
-    this.#totals.reservedBytes += sizeBytes - this.#reservedBytes;
-    this.#reservedBytes = sizeBytes;
   }
 
   #endArriving(): void {
     if (this.held === 0) return;
     this.#totals.arrivingBytes -= this.held;
-    this.#noteReserved(0);
     this.#totals.memory.arbiter.forget(this);
   }
 }

@@ -48,7 +48,7 @@ export const STALL_MUTANTS = mutantsOf({
     'missingBytes(this.#sizeBytes, hasArrived, this.held,',
     admission,
   ],
-  'large requests ignore a shortage of memory': [ADMISSION, 'COPIES * wholeBytes', '-1', admission],
+  'large requests ignore a shortage of memory': [ADMISSION, 'COPIES * sizeBytes', '-1', admission],
   'batches of appends that timed out count for nothing': [
     ADMISSION,
     'this.#log.unwrittenBytes',

@@ -82,39 +82,55 @@ function gateWith(spareBytes, log = { unwrittenBytes: 0 }) {
 test('without memory for their copies, the largest requests are read one at a time', async () => {
   const begun = (spareMiB) => {
     const gate = gateWith(() => spareMiB * MiB);
-    return [1, 2, 3].map(() => gate.begin().receive(1000, 20 * MiB, SENDER));
+    return [1, 2, 3].map(() => gate.begin().receive(1000, 40 * MiB, SENDER));
   };
   assert.deepEqual(begun(120), [true, true, true]);
   assert.deepEqual(begun(119), [true, false, false]);
 
   const gate = gateWith(() => 0);
   const [first, second] = [gate.begin(), gate.begin()];
-  first.receive(1000, 20 * MiB, SENDER);
-  second.receive(1000, 20 * MiB, SENDER);
+  first.receive(1000, 40 * MiB, SENDER);
+  second.receive(1000, 40 * MiB, SENDER);
   const waiting = second.wait(true);
-  assert.equal(first.receive(20 * MiB, 20 * MiB, SENDER), true);
-  assert.equal(gate.pending.bytes, 20 * MiB);
+  assert.equal(first.receive(40 * MiB, 40 * MiB, SENDER), true);
   first.leave();
   assert.equal(await waiting, true);
-  assert.equal(gate.pending.bytes, 20 * MiB);
+  assert.equal(gate.pending.bytes, 40 * MiB);
 });
 
-test('while memory is short, half of the limit is left for other requests, and all of it for those in memory', () => {
-  const gate = gateWith(() => 0);
-  gate.begin().receive(1000, 20 * MiB, SENDER);
-  let begun = 0;
-  while (gate.begin().receive(1000, MiB, SENDER)) begun += 1;
-  assert.equal(begun, 12);
-  assert.equal(gate.begin().receive(1000, 64 * 1024, SENDER), true);
-  gate.enter(30 * MiB);
+test('while memory is short, slow senders and busy ones leave each other room', () => {
+  const besideSlow = (count, wholeMiB) => {
+    const gate = gateWith(() => 0);
+    for (let begun = 0; begun < count; begun += 1) gate.begin().receive(1000, wholeMiB * MiB, SENDER);
+    return gate.begin().receive(1000, 4 * MiB, SENDER);
+  };
+  assert.deepEqual([besideSlow(1, 40), besideSlow(100, 4)], [true, true]);
+  const busy = gateWith(() => 0);
+  busy.enter(24 * MiB);
+  assert.equal(busy.begin().receive(1000, 40 * MiB, SENDER), true);
 });
 
-test('while memory is short, batches that wait for the disk count although their appends have ended', () => {
-  const begins = (spareMiB, unwrittenMiB) =>
+test('while memory is short, large requests are not read until the disk has caught up', async () => {
+  const begins = (spareMiB, unwrittenMiB, sizeBytes = 1000, wholeBytes = 4 * MiB) =>
     gateWith(() => spareMiB * MiB, { unwrittenBytes: unwrittenMiB * MiB })
       .begin()
-      .receive(1000, 4 * MiB, SENDER);
-  assert.deepEqual([begins(0, 28), begins(0, 29), begins(24, 200)], [true, false, true]);
+      .receive(sizeBytes, wholeBytes, SENDER);
+  assert.deepEqual([begins(0, 16), begins(0, 17), begins(12, 200)], [true, false, true]);
+  const [small, arrived, chunked] = [
+    begins(0, 17, 1, 64 * 1024),
+    begins(0, 17, MiB, MiB),
+    begins(0, 17, MiB, null),
+  ];
+  assert.deepEqual({ small, arrived, chunked }, { small: true, arrived: true, chunked: false });
+
+  const log = { unwrittenBytes: 17 * MiB };
+  const gate = gateWith(() => 0, log);
+  const ticket = gate.begin();
+  ticket.receive(1000, 4 * MiB, SENDER);
+  const waiting = ticket.wait(true);
+  log.unwrittenBytes = 0;
+  gate.enter(1).leave();
+  assert.equal(await waiting, true);
 });
 
 test('requests that arrive in any order all finish, within the limit', async () => {
