@@ -1,7 +1,8 @@
-// `npm run bench:sizing`: what the README's install costs in all, while its pods print nothing, 10 GB and 100 GB a day.
+// `npm run bench:sizing`: what the README's install costs in all, while its pods print nothing, 10 GB a day and a higher rate.
 // It then finds the highest rate that one node's collector sustains.
 // Needs IMAGE and LAB, as the faults do.
 //   -- --logs FOLDER   replays these real logs, and not generated text
+//   -- --gigabytes N   the higher rate, 100 by default; the machine must sustain it for all three nodes
 //   -- --seconds N     measures each rate for so long
 //   -- --write         writes the tables in docs/how-to/size.md
 import assert from 'node:assert/strict';
@@ -22,7 +23,6 @@ import { highestRate } from './noisy-pod.ts';
 import { NAMESPACES, PODS, topicsOf, Writers } from './writers.ts';
 
 const SECONDS_PER_DAY = 86_400;
-const GIGABYTES_PER_DAY = [0, 10, 100];
 /** Sent before the first measurement. Until then, V8 is still optimizing the loggers' code, and the collectors parse lines twice. */
 const WARMUP_BYTES = 30e6;
 /** Before each rate is measured, so that the queues have settled. */
@@ -35,11 +35,13 @@ const LAG_MAX_MS = 10_000;
 const { values: asked } = parseArgs({
   options: {
     logs: { type: 'string' },
+    gigabytes: { type: 'string', default: '100' },
     seconds: { type: 'string', default: '60' },
     write: { type: 'boolean', default: false },
   },
 });
 const seconds = Number(asked.seconds);
+const GIGABYTES_PER_DAY = [0, 10, Number(asked.gigabytes)];
 const bytesPerSecondAt = (gigabytesPerDay: number): number => (gigabytesPerDay * 1e9) / SECONDS_PER_DAY;
 const sum = (numbers: readonly number[]): number => numbers.reduce((all, one) => all + one, 0);
 const mean = (numbers: readonly number[]): number => sum(numbers) / numbers.length;
@@ -97,7 +99,7 @@ async function finish(stack: Stack, writers: Writers): Promise<number> {
   );
   const stored = await topics();
   assert.ok(inTime > 0, 'no line has arrived');
-  assert.equal(sum(stored.map(({ commit }) => commit)), inTime, 'the collectors have fallen behind');
+  assert.equal(sum(stored.map(({ commit }) => commit)), inTime, 'the collectors fell behind: lower --gigabytes');
   return sum(stored.map(({ usage }) => usage.storedBytes));
 }
 
@@ -166,7 +168,7 @@ const head = [
   'part',
   ...GIGABYTES_PER_DAY.map((gigabytes) => (gigabytes ? `${gigabytes} GB a day` : 'idle')),
 ];
-const command = `npm run bench:sizing${asked.logs ? ' -- --logs FOLDER' : ''}`;
+const command = `npm run bench:sizing -- --gigabytes ${asked.gigabytes}${asked.logs ? ' --logs FOLDER' : ''}`;
 const table = [
   tableOf(head, rowsOf(runs, storedShare)),
   `Command: \`${command}\`. One run of ${seconds} s at each rate after a warm-up of ${WARMUP_BYTES / 1e6} MB, with ${textName(text)} from ${PODS} pods in ${NAMESPACES} namespaces. The records take ${published(storedShare)} of that text.`,
