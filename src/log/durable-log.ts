@@ -185,7 +185,8 @@ export class DurableLog implements SharedLog {
   }
 
   get unwrittenBytes(): number {
-    return this.#parts.content.recentBatches.unwrittenBytes;
+    const { writer, content } = this.#parts;
+    return writer.isStalled ? 0 : content.recentBatches.unwrittenBytes;
   }
 
   append(batches: readonly Buffer[], origin: BatchOrigin = 'received'): void {

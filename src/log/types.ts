@@ -358,7 +358,7 @@ export interface SharedLog extends Log {
   /** See `OldRecords.confirm`. */
   confirmSaved(offset: LogOffset, ends: readonly TopicOffset[]): Promise<void>;
   bytesFrom(offset: LogOffset): number;
-  /** The size of the batches that are appended, but only in memory so far. */
+  /** The size of the batches that wait to be written. 0 while a full disk stops the writes: appends then fail at once, and must not wait. */
   readonly unwrittenBytes: number;
   readonly layout: LogLayout;
   /** True if the volume is full or nearly so. */

@@ -63,6 +63,9 @@ export class Writer {
   get generation(): number {
     return this.#generation;
   }
+  get isStalled(): boolean {
+    return this.#stalled;
+  }
   /** The highest known commit offset. The stored one is never above what is synced. */
   get commit(): number {
     return this.#commit;

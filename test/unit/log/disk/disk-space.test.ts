@@ -189,6 +189,16 @@ test('a batch whose write fails on a full disk is neither synced nor lost', asyn
   assert.deepEqual(alarms, []);
 });
 
+test('no request waits for batches that a full disk holds up', async () => {
+  const { log, disk } = await fullableLog();
+  disk.capacityBytes = disk.usedBytes;
+  const [batch] = appendMany(log, 1, 100);
+  assert.equal(log.unwrittenBytes, batch.length);
+  await settle();
+  assert.deepEqual([log.full, log.unwrittenBytes], [true, 0]);
+  assert.throws(() => appendMany(log, 1), { code: 'disk-full' });
+});
+
 test('a log whose write has failed promises no room to the other loggers', async () => {
   const { log, disk, tryAgain } = await fullableLog();
   disk.capacityBytes = disk.usedBytes;
