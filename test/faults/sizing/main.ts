@@ -99,7 +99,11 @@ async function finish(stack: Stack, writers: Writers): Promise<number> {
   );
   const stored = await topics();
   assert.ok(inTime > 0, 'no line has arrived');
-  assert.equal(sum(stored.map(({ commit }) => commit)), inTime, 'the collectors fell behind: lower --gigabytes');
+  assert.equal(
+    sum(stored.map(({ commit }) => commit)),
+    inTime,
+    'the collectors fell behind: lower --gigabytes',
+  );
   return sum(stored.map(({ usage }) => usage.storedBytes));
 }
 
