@@ -1,8 +1,9 @@
 // Compresses a batch that a logger has encoded itself.
 import { promisify } from 'node:util';
-import { constants, type ZstdOptions, zstdCompress, zstdCompressSync } from 'node:zlib';
+import { constants, type ZstdOptions } from 'node:zlib';
 import { crc32c } from '@node-rs/crc32';
 import { free } from '../lib/buffers.ts';
+import { zstdCompress, zstdCompressSync } from '../lib/zlib.ts';
 import { EMPTY_FRAME, paramsOf, type Tuning, zstdIfSmall, zstdInThread } from '../lib/zstd.ts';
 import { declaredBytes } from '../lib/zstd-frame.ts';
 import { codecAt, FIELD, HEADER_SIZE_BYTES } from './batch.ts';

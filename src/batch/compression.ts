@@ -6,15 +6,9 @@
 // fastest one fails for good after one damaged frame. Both formats are small enough to be decoded here, at about 2 ms of
 // CPU per MiB.
 
-import {
-  gunzip,
-  gunzipSync,
-  type ZlibOptions,
-  type ZstdOptions,
-  zstdDecompress,
-  zstdDecompressSync,
-} from 'node:zlib';
+import type { ZlibOptions, ZstdOptions } from 'node:zlib';
 import { inTurns, type Steps } from '../lib/turns.ts';
+import { gunzip, gunzipSync, zstdDecompress, zstdDecompressSync } from '../lib/zlib.ts';
 import { EMPTY_FRAME, unzstdExactly } from '../lib/zstd.ts';
 import { declaredBytes, firstFrame } from '../lib/zstd-frame.ts';
 import type { Block } from './blocks.ts';

@@ -2,7 +2,8 @@
 // the work on a collector's batch or a section of the index. Node has no public way to reuse a context synchronously, so this calls the
 // stream's handle, and leaves to those calls whatever does not give the expected result.
 import type { Transform } from 'node:stream';
-import { constants, createZstdCompress, createZstdDecompress, zstdDecompressSync } from 'node:zlib';
+import { constants } from 'node:zlib';
+import { createZstdCompress, createZstdDecompress, zstdDecompressSync } from './zlib.ts';
 
 interface Context extends Transform {
   readonly _handle?: {

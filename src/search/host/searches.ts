@@ -10,6 +10,7 @@ import { isReleasable } from '../../lib/buffers.ts';
 import { loopShare } from '../../lib/loop-share.ts';
 import { WIDE_SEARCHES } from '../../lib/queues.ts';
 import { eachInSteps, filterInTurns, inTurns, mapInTurns, type Steps } from '../../lib/turns.ts';
+import { createZlibGuard, terminate, type ZlibGuard } from '../../lib/zlib.ts';
 import { USUAL_MEMORY_BYTES } from '../../limits.ts';
 import type { LoggerService, PartitionLog } from '../../service/index.ts';
 import { Calls } from '../protocol/calls.ts';
@@ -82,6 +83,7 @@ const NO_INDEX: IndexState = { sizeBytes: 0, lag: 0, indexed: 0, isIndexing: fal
 
 interface Thread {
   readonly worker: Worker;
+  readonly zlibGuard: ZlibGuard;
   readonly calls: Calls<EngineCalls>;
   /** It has answered a call. Before that it loads its modules, which cannot hang. */
   hasStarted: boolean;
@@ -223,8 +225,9 @@ export class Searches {
     this.#isClosed = true;
     onMemoryCritical.delete(this.#freeMemory);
     clearInterval(this.#timer ?? undefined);
-    this.#thread?.calls.fail(new LoggerError('shutting-down'));
-    await this.#thread?.worker.terminate();
+    if (this.#thread === null) return;
+    this.#thread.calls.fail(new LoggerError('shutting-down'));
+    await terminate(this.#thread.worker, this.#thread.zlibGuard);
   }
 
   #keepTicking(): void {
@@ -241,12 +244,13 @@ export class Searches {
     const { directory, archive, copyBlock = async () => null } = this.#options;
     const summariesBytes = SUMMARIES_SHARE * (plannedMemoryBytes() ?? USUAL_MEMORY_BYTES);
     const { port1, port2: port } = new MessageChannel();
+    const zlibGuard = createZlibGuard();
     // Node runs either the TypeScript sources or the built JavaScript.
     const file = import.meta.url.endsWith('.ts')
       ? '../thread/search-thread.ts'
       : '../search/thread/search-thread.js';
     const worker = new Worker(new URL(file, import.meta.url), {
-      workerData: { port, directory, hasBucket: archive !== undefined, summariesBytes },
+      workerData: { port, directory, hasBucket: archive !== undefined, summariesBytes, zlibGuard },
       transferList: [port],
       resourceLimits: {
         maxOldGenerationSizeMb: HEAP_MIB.old + Math.ceil(summariesBytes / MiB),
@@ -256,6 +260,7 @@ export class Searches {
     });
     const thread = {
       worker,
+      zlibGuard,
       calls: new Calls<EngineCalls>(port1, { ...archive, read: this.#read, copyBlock }),
       hasStarted: false,
       unansweredTicks: 0,
@@ -281,7 +286,7 @@ export class Searches {
     this.#thread = null;
     this.#restartAtMs = performance.now() + this.#timing.restartMs;
     thread.calls.fail(new LoggerError('search-failed', `the search thread has ended: ${reason}`));
-    void thread.worker.terminate();
+    void terminate(thread.worker, thread.zlibGuard);
     this.#options.log.warn(
       { event: 'search-thread' },
       `The search thread has ended, with any searches in it: ${reason}`,
