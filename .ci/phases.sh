@@ -32,7 +32,12 @@ phase() {
   printf '=== %s: RED after %d s, status %d\n' "$name" "$clock" "$status"
   echo "$name" >>"$results/failed"
   sleep 1 # tee may still be writing
-  { printf '\n=== the end of %s\n' "$name" && tail -n 100 "$log"; } >>"$results/ends"
+  {
+    printf '\n=== the end of %s\n' "$name"
+    # If a test process aborts, the runner's summary says only "test failed".
+    grep -a -m 2 -B 4 -A 12 -E 'Native stack trace|Fatal error in' "$log" || true
+    tail -n 100 "$log"
+  } >>"$results/ends"
   return 1
 }
 
