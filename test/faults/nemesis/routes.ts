@@ -180,6 +180,10 @@ async function stallEndpoints(arena: Arena): Promise<Strike> {
       await routedIn(arena, epoch + 2);
     },
     heal,
+    // A logger tries this handover only once, until it restarts or has led for two minutes. The next run may choose it again.
+    restore: async () => {
+      await namespace.kubectl(['delete', 'pod', next.name]);
+    },
   });
 }
 
