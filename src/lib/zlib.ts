@@ -1,6 +1,7 @@
 // The functions of node:zlib that make a stream, in a form that lets a worker thread be terminated at any time.
 // Node 24 aborts the whole process ("close before init") if a thread is terminated between the creation of a stream's native handle and
 // its initialization. So a thread marks these calls in shared memory, and `terminate` waits for the end of the current one.
+import type { Transform } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Worker } from 'node:worker_threads';
 import * as zlib from 'node:zlib';
@@ -23,7 +24,7 @@ export function useZlibGuard(guard: ZlibGuard): void {
   ownGuard = guard;
 }
 
-/** For the parent. It waits for at most one call, whose native part `Worker.terminate` could not interrupt either. */
+/** For the parent. It waits for at most one guarded call, which is short. */
 export async function terminate(worker: Worker, guard: ZlibGuard): Promise<void> {
   Atomics.store(guard, IS_ENDING, 1);
   // A thread that has reached its heap limit ends with the flag set.
@@ -52,9 +53,28 @@ function guarded<Call extends (...parameters: never[]) => unknown>(call: Call): 
 export const createZstdCompress = guarded(zlib.createZstdCompress);
 export const createZstdDecompress = guarded(zlib.createZstdDecompress);
 export const gunzip = guarded(zlib.gunzip);
-export const gunzipSync = guarded(zlib.gunzipSync);
 export const gzip = guarded(zlib.gzip);
 export const zstdCompress = guarded(zlib.zstdCompress);
-export const zstdCompressSync = guarded(zlib.zstdCompressSync);
 export const zstdDecompress = guarded(zlib.zstdDecompress);
-export const zstdDecompressSync = guarded(zlib.zstdDecompressSync);
+/** Only for results of a small, limited size, because the termination waits for the whole call. */
+export const gunzipSync = guarded(zlib.gunzipSync);
+
+/** Node keeps this method for packages that run a stream synchronously. Its own synchronous functions do the same work. */
+interface Engine extends Transform {
+  _processChunk(bytes: Uint8Array, flush: number): Buffer;
+}
+
+/** Guards only the creation. A thread that is terminated for its memory must not first finish a result of many megabytes. */
+function synchronous(
+  create: (options?: zlib.ZstdOptions) => Transform,
+): (bytes: Uint8Array, options?: zlib.ZstdOptions) => Buffer {
+  return (bytes, options) => {
+    const engine = create(options) as Engine;
+    const buffer = engine._processChunk(bytes, zlib.constants.ZSTD_e_end);
+    // Node's types also ignore this option.
+    return options?.info ? ({ buffer, engine } as unknown as Buffer) : buffer;
+  };
+}
+
+export const zstdCompressSync = synchronous(createZstdCompress);
+export const zstdDecompressSync = synchronous(createZstdDecompress);

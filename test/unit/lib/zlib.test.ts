@@ -6,8 +6,11 @@ import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { Worker } from 'node:worker_threads';
+import * as nodeZlib from 'node:zlib';
 import { build, transform } from 'esbuild';
-import { createZlibGuard, terminate } from '../../../src/lib/zlib.ts';
+import * as zlib from '../../../src/lib/zlib.ts';
+
+const { createZlibGuard, terminate } = zlib;
 
 const sourceOf = (path) => new URL(`../../../src/${path}`, import.meta.url);
 const moduleOf = (code) => new URL(`data:text/javascript,${encodeURIComponent(code)}`);
@@ -28,7 +31,7 @@ function startThread(body, options = {}) {
 test('a thread that only decompresses can be terminated at any time', async () => {
   for (let round = 0; round < 50; round += 1) {
     const { worker, guard } = startThread(`
-      const frame = zlib.zstdCompressSync('text');
+      const frame = zlib.zstdCompressSync(Buffer.from('text'));
       parentPort.postMessage('busy');
       for (;;) zlib.zstdDecompressSync(frame);
     `);
@@ -41,7 +44,7 @@ test('a thread that only decompresses can be terminated at any time', async () =
 });
 
 /** Node reads this option within the call. */
-const withinCall = (work) => `zlib.zstdCompressSync('text', { get chunkSize() { ${work} } })`;
+const withinCall = (work) => `zlib.zstdCompressSync(Buffer.from('text'), { get chunkSize() { ${work} } })`;
 
 test('the termination waits for the current call, and the next call does not begin', async () => {
   const { worker, guard } = startThread(`
@@ -59,12 +62,49 @@ test('the termination waits for the current call, and the next call does not beg
 });
 
 test('a thread that reaches its heap limit within a call is not waited for', async () => {
-  const { worker, guard } = startThread(withinCall('for (const kept = []; ; ) kept.push({});'), {
-    resourceLimits: { maxOldGenerationSizeMb: 32 },
+  // Node gives such a thread only 16 MiB to end in. A growing array or a large young generation would abort the process.
+  const { worker, guard } = startThread(withinCall('for (let kept = null; ; ) kept = { kept };'), {
+    resourceLimits: { maxOldGenerationSizeMb: 32, maxYoungGenerationSizeMb: 2 },
   });
   const [error] = await once(worker, 'error');
   assert.equal(error.code, 'ERR_WORKER_OUT_OF_MEMORY');
   await terminate(worker, guard);
+});
+
+test('the termination does not wait for the rest of a synchronous decompression', async () => {
+  // Node reads the length after it has created the stream, and the thread then waits forever.
+  const { worker, guard } = startThread(`
+    const get = () => {
+      parentPort.postMessage('decompressing');
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0);
+    };
+    zlib.zstdDecompressSync(Object.defineProperty(Buffer.alloc(9), 'byteLength', { get }));
+  `);
+  await once(worker, 'message');
+  const outcome = await Promise.race([terminate(worker, guard), sleep(60_000, 'waits', { ref: false })]);
+  await worker.terminate();
+  assert.equal(outcome, undefined);
+});
+
+test("the synchronous zstd functions give the results and errors of Node's", () => {
+  const outcomeOf = (call, bytes, options) => {
+    try {
+      const result = call(bytes, options);
+      return options.info ? [result.buffer, result.engine.bytesWritten] : result;
+    } catch (error) {
+      return error.code;
+    }
+  };
+  const text = Buffer.from(Array.from({ length: 20_000 }, (_, line) => `line ${line}\n`).join(''));
+  const frame = nodeZlib.zstdCompressSync(text);
+  const inputs = [text, Buffer.alloc(0), frame, frame.subarray(0, 500), Buffer.concat([frame, text])];
+  for (const [ours, nodes] of [
+    [zlib.zstdCompressSync, nodeZlib.zstdCompressSync],
+    [zlib.zstdDecompressSync, nodeZlib.zstdDecompressSync],
+  ])
+    for (const options of [{}, { info: true }, { maxOutputLength: 1000 }, { chunkSize: 64 }])
+      for (const bytes of inputs)
+        assert.deepEqual(outcomeOf(ours, bytes, options), outcomeOf(nodes, bytes, options));
 });
 
 test('the search thread makes zlib streams only through the guard', async () => {
