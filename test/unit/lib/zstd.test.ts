@@ -63,10 +63,12 @@ test('reused streams give each caller its own frame, which declares its size', a
     await Promise.all([randomBytes(200_000), plain, randomBytes(256 * 1024), plain.subarray(9)].map(check));
 });
 
-test("a frame that ends exactly with a stream's chunk is not used, and does not affect the next", async () => {
+test("a frame that ends exactly with a stream's chunk gets no empty frame, and does not affect the next", async () => {
   const overheadBytes = (await zstdInThread(randomBytes(250_000), { level: 2 })).length - 250_000;
   // No other code uses this tuning, so its stream is new.
   const tuning = { level: 2, minMatch: 7 };
-  assert.equal(await zstdInThread(randomBytes(256 * 1024 - overheadBytes), tuning), null);
+  const made = await zstdInThread(randomBytes(256 * 1024 - overheadBytes), tuning);
+  // Node 24 appends an empty frame here, and Node 26 does not.
+  assert.ok(made === null || made.length === 256 * 1024, `a frame of ${made?.length} bytes`);
   assert.ok(zstdDecompressSync(await zstdInThread(plain, tuning)).equals(plain));
 });
