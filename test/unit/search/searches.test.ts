@@ -181,7 +181,9 @@ it('a long search of all partitions gives way to one that has waited, and may st
   t.mock.method(performance, 'now', () => now() + aheadMs);
 
   const limited = await searches.open({ ...counting, timeoutMs: 30_000 });
-  const opening = searches.open({ ...counting, overtimeMs: 0 });
+  // It is long only after 250 ms of processor time. Empty slices would need minutes for that on a busy machine, so this one reads lines.
+  const scanned = ranges.map((range) => ({ ...range, high: 1 }));
+  const opening = searches.open({ ...counting, query: '/^\\d+$/', ranges: scanned, overtimeMs: 0 });
   aheadMs += WIDE_SEARCHES.waitMs / 2;
   assert.equal((await limited.next()).isDone, true);
   limited[Symbol.dispose]();
@@ -192,7 +194,6 @@ it('a long search of all partitions gives way to one that has waited, and may st
   const waiting = searches.open(counting);
   t.mock.timers.reset();
   aheadMs += WIDE_SEARCHES.waitMs / 2;
-  // It is long only after 250 ms of processor time, which take thousands of these empty slices.
   await assert.rejects(async () => {
     for (const endMs = now() + 120_000; now() < endMs; ) await long.next();
   }, /has given way/);
