@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { STRIPE_OFFSETS } from '../../../src/export/files.ts';
+import { dateOf, fileAt, STRIPE_OFFSETS } from '../../../src/export/files.ts';
 import { DEFAULT_PLACE, FORMAT } from '../../../src/log/index.ts';
 import { URL } from '../../support/bucket-leader.ts';
 import { Random } from '../../support/random.ts';
@@ -49,13 +49,26 @@ describe('each record is in the table once', () => {
         const [random, log] = [new Random(seed), await exportedLog()];
         await log.command(create('one', 'one', 1), create('two', 'two', 2));
         const [sent, underWay] = [[], []];
-        const put = async (key, bytes) => {
-          if (random.chance(0.6)) return await log.place.put(key, bytes);
-          if (areLate) underWay.push([key, bytes]);
-          else if (random.chance(0.5)) await log.place.put(key, bytes);
-          throw new Error('killed');
-        };
+        const isMerged = (file) =>
+          file !== null &&
+          file.date < dateOf(log.clock.ms) &&
+          log
+            .keys()
+            .map((key) => fileAt(key.slice(`${TABLE}/`.length)))
+            .some(({ id, from }) => id === file.id && from === file.from);
         for (let round = 0; round < 8; round += 1) {
+          // A run that is killed between the upload of a merged file and the removal of its parts leaves duplicates until the next run.
+          let hasKilledMerge = false;
+          // Each worker has its own generator, because the order of their uploads depends on timing.
+          const putWith = (own) => async (key, bytes) => {
+            if (own.chance(0.6)) return await log.place.put(key, bytes);
+            if (areLate) underWay.push([key, bytes]);
+            else if (own.chance(0.5)) {
+              hasKilledMerge ||= isMerged(fileAt(key));
+              await log.place.put(key, bytes);
+            }
+            throw new Error('killed');
+          };
           for (let left = 6; left > 0; left -= 1) {
             sent.push(`line ${sent.length}`);
             log.append(sent.at(-1), random.below(3));
@@ -63,11 +76,11 @@ describe('each record is in the table once', () => {
           }
           await log.save();
           const runs = workers(1 + random.below(3)).map((one) =>
-            log.run({ ...one, place: { ...log.place, put } }),
+            log.run({ ...one, place: { ...log.place, put: putWith(new Random(random.below(2 ** 31))) } }),
           );
           await Promise.all(runs.map((run) => run.catch(({ message }) => assert.equal(message, 'killed'))));
           const seen = await log.messages();
-          assert.equal(new Set(seen).size, seen.length, `seed ${seed}`);
+          assert.equal(new Set(seen).size < seen.length, hasKilledMerge, `seed ${seed}`);
         }
         for (const [key, bytes] of underWay) await log.place.put(key, bytes);
         await Promise.all(workers(2).map(log.run));
