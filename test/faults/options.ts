@@ -18,7 +18,7 @@ export interface Options {
   readonly write: boolean;
 }
 
-/** The most informative fault of each kind; about 30 minutes including installation. */
+/** The most informative fault of each kind. */
 const SHORT: readonly string[] = [
   'leadership transferred',
   'pod deleted, the leader',
