@@ -130,8 +130,13 @@ describe('a release', () => {
     const published = `oci://${registry.host}/owner/charts/distributed-logger`;
     // Helm 4 prints what it has pulled before the objects.
     const objects = (text: string) => text.slice(text.indexOf('---\n'));
+    const requiredForRemote =
+      'collector.endpoint=https://logs.example.com,collector.clusterName=prod,collector.tokenSecret.name=logs-token';
     for (const files of [[], ...VALUES.map((file) => [file])]) {
-      const flags = (folder: string) => files.map((file) => `--values=${join(folder, file)}`);
+      const flags = (folder: string) => [
+        ...files.map((file) => `--values=${join(folder, file)}`),
+        ...(files.includes('values-remote.yaml') ? [`--set=${requiredForRemote}`] : []),
+      ];
       const expected = await run('helm', [
         'template',
         'x',
