@@ -8,6 +8,7 @@ import { SIZES } from '../../src/search/blocks/layout.ts';
 import { NO, spread, UNSURE, YES } from '../../src/search/filter/match-mask.ts';
 import { queryOf } from '../../src/search/filter/query.ts';
 import { BlockWriter } from '../../src/search/indexer/block-writer.ts';
+import { Records } from '../../src/search/records/records.ts';
 import { FAILING_LINES } from '../support/failing-lines.ts';
 import { release } from '../support/releases.ts';
 import { indexed } from '../support/search-block.ts';
@@ -52,6 +53,11 @@ const cases = Object.entries(releases).flatMap(([name, former]) => [
   [`${name} has written`, former, { writtenBy: former }],
   [`this version has written, after a rollback to ${name}`, former, {}],
   [`${name} has joined from those of this version`, former, { joinedBy: former }],
+  [
+    `this version may join from those of ${name}`,
+    former,
+    { writtenBy: former, joinedBy: { BlockWriter, Records } },
+  ],
 ]);
 
 for (const [name, former, versions] of cases)
