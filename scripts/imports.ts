@@ -32,6 +32,7 @@ export const LAYERS: readonly Readonly<Record<string, readonly string[]>>[] = [
   },
   { contract: ['*'], 'config.ts': [] },
   { batch: ['*'] },
+  { memory: ['arbiter.ts', 'memory-budget.ts', 'queues.ts', 'taken-bytes.ts'] },
   { lib: ['*'] },
   { 'errors.ts': [], 'limits.ts': [], 'engine.ts': [], 'version.ts': [] },
 ];

@@ -32,6 +32,7 @@ const JOBS: Readonly<Record<string, string>> = {
   contract: 'the JSON types of the HTTP API',
   'config.ts': 'the environment variables',
   batch: 'record batches',
+  memory: 'the [memory budget](storage.md#memory), the sizes of queues, and the limit on socket buffers',
   lib: 'general utilities',
   'errors.ts': 'the error codes',
   'limits.ts': 'size limits that depend on each other',

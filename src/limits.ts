@@ -95,7 +95,7 @@ export function plannedMemoryOf(maxPendingBytes: number, limitBytes: number): nu
   return Number.isFinite(limitBytes) ? Math.min(limitBytes, 2 * neededBytes) : neededBytes;
 }
 
-/** The size of the budget for records in flight: see lib/memory-budget.ts. The rest is for their copies and for garbage. */
+/** The size of the budget for records in flight: see memory/memory-budget.ts. The rest is for their copies and for garbage. */
 export const budgetOf = (plannedBytes: number): number =>
   Math.max(BUDGET_MIN_BYTES, Math.floor(((plannedBytes - UNBUDGETED_BYTES) * 3) / 8));
 export const USUAL_BUDGET_BYTES = budgetOf(USUAL_MEMORY_BYTES);

@@ -1,7 +1,8 @@
 // The main limits of the HTTP API. The operator configures `ApiLimits`. `BOUNDS` are fixed: no honest client reaches them, and no hostile one
 // can hold memory or connections for long.
-import { RESOURCES } from '../lib/queues.ts';
+
 import { BODY_MAX_BYTES, RECORDS_PER_APPEND_MAX } from '../limits.ts';
+import { RESOURCES } from '../memory/queues.ts';
 
 const seconds = 1000;
 const KiB = 1024;
@@ -71,7 +72,7 @@ export const BOUNDS = {
   maxWaitMs: 60 * seconds,
   defaultReadRecords: 1_000,
   maxReadRecords: 100_000,
-  /** Reads in progress for each source of records, without long polls. Further ones wait, as for searches: see lib/queues.ts. */
+  /** Reads in progress for each source of records, without long polls. Further ones wait, as for searches: see memory/queues.ts. */
   maxReads: RESOURCES.reads.places,
   /** What a read, and an event stream, takes from the log at a time. */
   readChunkBytes: 256 * KiB,

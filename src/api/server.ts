@@ -7,7 +7,7 @@ import type { AddressInfo } from 'node:net';
 import type { FastifyInstance } from 'fastify';
 import type { Logger } from 'pino';
 import { LoggerError } from '../errors.ts';
-import { RESOURCES, type Resource } from '../lib/queues.ts';
+import { RESOURCES, type Resource } from '../memory/queues.ts';
 import type { Searches } from '../search/index.ts';
 import type { Audit } from '../security/index.ts';
 import type { LoggerService } from '../service/index.ts';

@@ -1,8 +1,8 @@
 // Bounds the memory of decompression. A few bytes can expand to many megabytes, and only decompressing them shows it. So a few batches
 // of the usual size are plain at a time, and one that turns out larger starts over in a queue of its own.
 import { free } from '../lib/buffers.ts';
-import { queueOf } from '../lib/queues.ts';
 import type { WorkQueue } from '../lib/turns.ts';
+import { queueOf } from '../memory/queues.ts';
 import { TooLargeError } from './compression.ts';
 
 const USUAL_MAX_BYTES = 4 * 1024 * 1024;

@@ -1,6 +1,6 @@
 // A logger's bucket. Every logger reads old records from it and watches it; the leader also saves and sweeps. Each of these is a job
 // of its own, and nothing else in the logger waits for any of them.
-import { SILENT_BUCKET } from '../lib/queues.ts';
+
 import type { Job, Runner } from '../lib/runner.ts';
 import {
   type BucketState,
@@ -14,6 +14,7 @@ import {
   type OldRecords,
   type TopicOffset,
 } from '../log/index.ts';
+import { SILENT_BUCKET } from '../memory/queues.ts';
 import { type Survey, survey, sweepErased } from './erasure-sweep.ts';
 import { backupsIn } from './find.ts';
 import { IndexObjects } from './index-objects.ts';

@@ -1,6 +1,7 @@
 // Where the search index is kept in the bucket. Only src/search knows what the objects hold.
-import { queueOf } from '../lib/queues.ts';
+
 import { ARCHIVED_BLOCKS_MAX } from '../limits.ts';
+import { queueOf } from '../memory/queues.ts';
 import type { Backup } from './backup.ts';
 import { originsOf } from './find.ts';
 import { folderOf } from './keys.ts';

@@ -1,7 +1,7 @@
 // What the bucket needs of a logger. The simulation passes its own.
 import type { Clock } from '../lib/clock.ts';
-import type { MemoryBudget } from '../lib/memory-budget.ts';
 import type { Command, DurableLog, LogOffset } from '../log/index.ts';
+import type { MemoryBudget } from '../memory/memory-budget.ts';
 import type { Stores } from './store.ts';
 
 export interface BucketSettings {

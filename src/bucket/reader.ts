@@ -3,9 +3,9 @@ import { batchSizeAt, logTimeAt } from '../batch/batch.ts';
 import { isMerged, unmerged } from '../batch/merged.ts';
 import { baseAt, batchesBetween } from '../batch/ranges.ts';
 import { type Clock, realClock } from '../lib/clock.ts';
-import { type Account, MemoryBudget } from '../lib/memory-budget.ts';
-import { queueOf } from '../lib/queues.ts';
 import { PARTITIONS_MAX, type OffsetSpan as Span } from '../log/index.ts';
+import { type Account, MemoryBudget } from '../memory/memory-budget.ts';
+import { queueOf } from '../memory/queues.ts';
 import { type Backup, partitionIn, readBackup, type SavedPartition } from './backup.ts';
 import {
   blockAt,

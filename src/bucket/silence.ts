@@ -1,7 +1,7 @@
 // Keeps a silent bucket from holding up everybody. A reader that waits for the bucket keeps a place, memory or a turn that readers of
 // other records need. So once the bucket has stopped answering, only a few readers go on waiting, and the others fail at once.
 import type { Clock } from '../lib/clock.ts';
-import { SILENT_BUCKET } from '../lib/queues.ts';
+import { SILENT_BUCKET } from '../memory/queues.ts';
 import { unavailable } from './store.ts';
 
 /** A slow bucket is not a silent one: it may take this many times as long as for its last answer. */

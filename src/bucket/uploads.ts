@@ -1,8 +1,8 @@
 // Writes the objects of one backup, a few at a time. A call returns the extents as soon as its upload has begun, so they may be
 // read or named only after `finished`.
 import { crc32c } from '@node-rs/crc32';
-import { type Account, MemoryBudget } from '../lib/memory-budget.ts';
 import { ITEMS_PER_STEP, inTurns, type Steps } from '../lib/turns.ts';
+import { type Account, MemoryBudget } from '../memory/memory-budget.ts';
 import { type Block, firstTimeOf, writeBlock } from './blocks.ts';
 import { areExtents, type Extent, summaryOf } from './extents.ts';
 import { partitionFolder, sharedFolder } from './keys.ts';

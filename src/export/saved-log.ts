@@ -16,7 +16,6 @@ import {
   type Stores,
 } from '../bucket/index.ts';
 import { LoggerError } from '../errors.ts';
-import { MemoryBudget } from '../lib/memory-budget.ts';
 import { overlaps } from '../lib/spans.ts';
 import {
   DEFAULT_TOPIC,
@@ -30,6 +29,7 @@ import {
   topicIdOf,
   topicsIn,
 } from '../log/index.ts';
+import { MemoryBudget } from '../memory/memory-budget.ts';
 import { type Reading, readingOf, readingSettingsOf } from '../search/entries.ts';
 import type { TableFile } from './files.ts';
 

@@ -6,11 +6,11 @@
 // While no request can be accepted, the connection is not read, and TCP slows the client down.
 import type { Socket } from 'node:net';
 import { messageOf } from '../errors.ts';
-import { disconnect } from '../lib/arbiter.ts';
 import { writeAndRelease } from '../lib/buffers.ts';
 import { loopShare } from '../lib/loop-share.ts';
 import { readSocket } from '../lib/socket-reads.ts';
 import { WINDOW_BYTES } from '../limits.ts';
+import { disconnect } from '../memory/arbiter.ts';
 import type { AppendGate, AppendTicket, ArrivingTicket, Sender } from '../service/index.ts';
 import type { ElectionHold } from './election-hold.ts';
 import { KAFKA_ERRORS, Refusal } from './errors.ts';

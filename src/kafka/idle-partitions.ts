@@ -4,9 +4,10 @@
 //
 // A commit or a deletion ends that, and the handler gets the partition like any other. So records always pass the check of access.
 // Fetch sessions (KIP-227) would do the same for Java's client, but librdkafka and kafkajs open none.
-import type { Account } from '../lib/memory-budget.ts';
+
 import { ITEMS_PER_STEP, type Steps } from '../lib/turns.ts';
 import { PARTITIONS_MAX } from '../limits.ts';
+import type { Account } from '../memory/memory-budget.ts';
 import { Permissions } from '../security/index.ts';
 import type { LoggerService, PartitionLog } from '../service/index.ts';
 import { findPartition } from './handlers/partition.ts';

@@ -1,7 +1,7 @@
 // Java's consumer commits all its positions every five seconds, also when it is idle. A connection keeps its last large OffsetCommit,
 // so the same bytes are not decoded, checked and answered partition by partition again. The coordinator still gets all the offsets.
 import type { CommittedOffset } from '../groups/index.ts';
-import type { Account } from '../lib/memory-budget.ts';
+import type { Account } from '../memory/memory-budget.ts';
 import type { Permissions } from '../security/index.ts';
 import type { ServedTopic } from '../service/index.ts';
 import type { RequestHeader } from './wire/codec.ts';

@@ -3,8 +3,8 @@
 import type { Socket } from 'node:net';
 import { sizeOf } from '../groups/index.ts';
 import { loopShare } from '../lib/loop-share.ts';
-import type { MemoryBudget } from '../lib/memory-budget.ts';
 import { inTurns, type Steps, type WorkQueue } from '../lib/turns.ts';
+import type { MemoryBudget } from '../memory/memory-budget.ts';
 import type { Audit } from '../security/index.ts';
 import { auditEntryOf, prepareAccess } from './access.ts';
 import { errorCodeIn, errorIn, errorNameOf, KAFKA_ERRORS, REFUSALS, Refusal } from './errors.ts';

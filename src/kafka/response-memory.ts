@@ -1,10 +1,10 @@
 // The memory of one connection's response, from before its records are read until the client has taken it.
 
 import type { Socket } from 'node:net';
-import type { Holder } from '../lib/arbiter.ts';
-import type { AwaitedAccount, MemoryBudget } from '../lib/memory-budget.ts';
-import { SMALL_BYTES } from '../lib/queues.ts';
-import { isPauseConfirmed, takenBytesOf } from '../lib/taken-bytes.ts';
+import type { Holder } from '../memory/arbiter.ts';
+import type { AwaitedAccount, MemoryBudget } from '../memory/memory-budget.ts';
+import { SMALL_BYTES } from '../memory/queues.ts';
+import { isPauseConfirmed, takenBytesOf } from '../memory/taken-bytes.ts';
 import type { RecordSource } from '../service/index.ts';
 
 /** Separate accounts, so that neither a silent bucket nor consumers of old records delay the others. */

@@ -2,8 +2,8 @@
 
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
 import { createServer as createTlsServer } from 'node:tls';
-import { queueOf } from '../lib/queues.ts';
 import { RateLimitedLog } from '../lib/rate-limited-log.ts';
+import { queueOf } from '../memory/queues.ts';
 import type { Audit, Reviews, Tokens } from '../security/index.ts';
 import { Connection, type ConnectionOptions, type ConnectionTimeouts } from './connection.ts';
 import { type KafkaPeer, nodeIdOf, nodesOf, type Side } from './nodes.ts';

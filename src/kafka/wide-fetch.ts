@@ -1,7 +1,8 @@
 // A wide Fetch names thousands of partitions, as that of a consumer of `pods.*` does. It costs megabytes while it waits.
 // idle-partitions.ts saves most of its processor time.
-import type { AwaitedAccount } from '../lib/memory-budget.ts';
+
 import { PARTITIONS_MAX } from '../limits.ts';
+import type { AwaitedAccount } from '../memory/memory-budget.ts';
 import { Refusal } from './errors.ts';
 import { decodedBytesOf } from './request-sizes.ts';
 import type { RequestOf } from './wire/schema.ts';

@@ -80,7 +80,7 @@ export interface Deadline {
   readonly error: () => Error;
 }
 
-/** Runs a limited number of jobs at a time, in the order of their arrival; their owners take turns. Its users bound how many wait. queues.ts has the sizes. */
+/** Runs a limited number of jobs at a time, in the order of their arrival; their owners take turns. Its users bound how many wait. memory/queues.ts has the sizes. */
 export class WorkQueue {
   readonly #share: Share;
   readonly #deadline: Deadline | undefined;

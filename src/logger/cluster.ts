@@ -17,9 +17,9 @@ import {
 } from '../leadership/index.ts';
 import { type KafkaAddresses, reachableHost } from '../lib/addresses.ts';
 import { realClock } from '../lib/clock.ts';
-import type { MemoryBudget } from '../lib/memory-budget.ts';
 import { asSettingError, EXIT_SOFTWARE } from '../lib/program.ts';
 import type { StartGrace } from '../lib/start-grace.ts';
+import type { MemoryBudget } from '../memory/memory-budget.ts';
 import { createTransport, type HeartbeatThread, type WireTransport } from '../peers/index.ts';
 import { DEFAULT_TIMINGS, type Seed, stuckLimits } from '../replica/index.ts';
 import type { DataDirectory } from './data-directory.ts';

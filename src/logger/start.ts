@@ -11,7 +11,6 @@ import { createKubernetes, type Kubernetes } from '../kubernetes/index.ts';
 import { createLabelKeeper, reactToRole, reportLabel } from '../leadership/index.ts';
 import { realClock } from '../lib/clock.ts';
 import { jsonLog } from '../lib/json-log.ts';
-import { MemoryBudget } from '../lib/memory-budget.ts';
 import { createInstruments, type Instruments } from '../lib/metrics.ts';
 import { asSettingError, EXIT_SOFTWARE, type Running } from '../lib/program.ts';
 import { StartGrace } from '../lib/start-grace.ts';
@@ -24,6 +23,7 @@ import {
   segmentSizeOf,
 } from '../limits.ts';
 import { FORMAT } from '../log/index.ts';
+import { MemoryBudget } from '../memory/memory-budget.ts';
 import type { HeartbeatThread } from '../peers/index.ts';
 import type { Searches } from '../search/index.ts';
 import type { Audit } from '../security/index.ts';

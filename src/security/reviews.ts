@@ -3,7 +3,7 @@
 import { LRUCache } from 'lru-cache';
 import { AUDIENCE, REQUESTER, type Reviewer, remoteTopicOf, type Subject } from '../contract/rbac.ts';
 import { LoggerError, messageOf } from '../errors.ts';
-import { queueOf } from '../lib/queues.ts';
+import { queueOf } from '../memory/queues.ts';
 import { Bindings } from './bindings.ts';
 import { Lease } from './lease.ts';
 import { type LivingParts, LivingTopics } from './living-topics.ts';

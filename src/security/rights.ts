@@ -6,8 +6,8 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { AUDIT_TOPIC, PODS_TOPIC, podPlaceOf } from '../contract/rbac.ts';
 import { LoggerError } from '../errors.ts';
-import { atOnceOf } from '../lib/queues.ts';
 import { filterInTurns, mapInTurns } from '../lib/turns.ts';
+import { atOnceOf } from '../memory/queues.ts';
 import { Lease, RENEW_MS, RETRY_MS, VALID_MS } from './lease.ts';
 import type { LivingTopics } from './living-topics.ts';
 import { ALL_TOPICS, isPrefix, METRICS, type Need, Permissions, ROLES, selects } from './permissions.ts';

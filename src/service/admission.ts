@@ -1,12 +1,12 @@
 // Bounds the appends in progress, by number and by bytes.
 
 import { LoggerError } from '../errors.ts';
-import type { Holder } from '../lib/arbiter.ts';
 import { type Clock, realClock } from '../lib/clock.ts';
-import { type AwaitedAccount, MemoryBudget } from '../lib/memory-budget.ts';
-import { SMALL_BYTES, WAITING_BODIES } from '../lib/queues.ts';
 import { COPIES } from '../limits.ts';
 import type { SharedLog } from '../log/index.ts';
+import type { Holder } from '../memory/arbiter.ts';
+import { type AwaitedAccount, MemoryBudget } from '../memory/memory-budget.ts';
+import { SMALL_BYTES, WAITING_BODIES } from '../memory/queues.ts';
 import type { AppendGate, AppendRefusal, AppendTicket, ArrivingTicket, Sender } from './types.ts';
 
 export interface AdmissionLimits {
@@ -28,7 +28,7 @@ type Backlog = Pick<SharedLog, 'unwrittenBytes'>;
 
 /**
  * Admission control for the appends of both protocols. An append counts with the bytes that have arrived, until it is answered. So
- * overload leads to waits and rejections, not to a lack of memory. lib/arbiter.ts evicts senders that stall.
+ * overload leads to waits and rejections, not to a lack of memory. memory/arbiter.ts evicts senders that stall.
  *
  * Two further limits protect the process from appends that continue after their answer: the log rejects
  * batches while too many bytes are unwritten or the disk is full, and the driver limits the appends that it

@@ -1,6 +1,6 @@
 // Assembles LoggerService on top of the log and replication. Time, randomness and the rest of the logger come in as parts,
 // so the simulation runs this code too.
-import { MemoryBudget } from '../lib/memory-budget.ts';
+import { MemoryBudget } from '../memory/memory-budget.ts';
 import { Admission, type AdmissionLimits } from './admission.ts';
 import type { AppendsParts } from './appends.ts';
 import { ClusterAccess, type ClusterParts } from './cluster.ts';

@@ -3,9 +3,9 @@
 
 import { NO_TIME, storedRecordsOf } from '../batch/index.ts';
 import { LoggerError } from '../errors.ts';
-import { queueOf } from '../lib/queues.ts';
 import { inTurns, type Steps } from '../lib/turns.ts';
 import type { TopicOffset } from '../log/index.ts';
+import { queueOf } from '../memory/queues.ts';
 import type { PartitionLog, ReadResult, TimedOffset } from './types.ts';
 
 export interface TimeSearchBounds {

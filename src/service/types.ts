@@ -14,7 +14,6 @@ import type {
 } from '../contract/index.ts';
 import type { LoggerError } from '../errors.ts';
 import type { Coordinator } from '../groups/index.ts';
-import type { MemoryBudget } from '../lib/memory-budget.ts';
 import type {
   ActiveProducer,
   LogOffset,
@@ -23,6 +22,7 @@ import type {
   TopicOffset,
   TopicSettings,
 } from '../log/index.ts';
+import type { MemoryBudget } from '../memory/memory-budget.ts';
 
 /** Records that a client has encoded as one batch, validated by `judgeOffered`. */
 export interface OfferedBatch {

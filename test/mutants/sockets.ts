@@ -1,10 +1,10 @@
 // Faults that let the kernel's socket buffers exceed the memory limit, or that harm healthy clients to prevent it.
 import { mutantsOf } from './faults.ts';
 
-const MEMORY = 'src/lib/socket-memory.ts';
-const CLIENT = 'src/lib/client-socket.ts';
+const MEMORY = 'src/memory/socket-memory.ts';
+const CLIENT = 'src/memory/client-socket.ts';
 
-const sockets = { tests: ['test/integration/lib/socket-memory.test.ts'] };
+const sockets = { tests: ['test/integration/memory/socket-memory.test.ts'] };
 const logger = { tests: ['test/integration/logger/socket-buffers.test.ts'] };
 
 export const SOCKET_MUTANTS = mutantsOf({

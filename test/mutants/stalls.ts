@@ -1,11 +1,11 @@
 // Faults that let one client, or a silent bucket, stop the others.
 import { mutantsOf, unit } from './faults.ts';
 
-const ARBITER = 'src/lib/arbiter.ts';
+const ARBITER = 'src/memory/arbiter.ts';
 const ADMISSION = 'src/service/admission.ts';
 const RESPONSES = 'src/kafka/response-memory.ts';
 
-const arbiter = unit('lib/arbiter');
+const arbiter = unit('memory/arbiter');
 const admission = unit('service/admission');
 const kafka = unit('kafka/stalled');
 

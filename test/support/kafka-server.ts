@@ -8,8 +8,8 @@ import { kafkaHandlers } from '../../src/kafka/serve.ts';
 import { BOUNDS, type KafkaOptions, KafkaServer } from '../../src/kafka/server.ts';
 import type { AdminSource } from '../../src/kafka/settings.ts';
 import type { CloseReason, Handlers } from '../../src/kafka/types.ts';
-import { MemoryBudget } from '../../src/lib/memory-budget.ts';
 import { NO_SETTINGS } from '../../src/log/index.ts';
+import { MemoryBudget } from '../../src/memory/memory-budget.ts';
 import { Admission } from '../../src/service/admission.ts';
 import type { LoggerService } from '../../src/service/index.ts';
 

@@ -15,9 +15,9 @@ import {
 import { LoggerError } from '../../errors.ts';
 import { freeWithRest } from '../../lib/buffers.ts';
 import { loopShare } from '../../lib/loop-share.ts';
-import { atOnceOf, queueOf } from '../../lib/queues.ts';
 import { inTurns, type Steps } from '../../lib/turns.ts';
 import { BATCHES_PER_PRODUCER, RECORDS_PER_APPEND_MAX } from '../../limits.ts';
+import { atOnceOf, queueOf } from '../../memory/queues.ts';
 import type { OfferedBatch } from '../../service/index.ts';
 import { requireSequences } from '../request/parameters.ts';
 

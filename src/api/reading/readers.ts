@@ -3,10 +3,10 @@
 import { once } from 'node:events';
 import type { ServerResponse } from 'node:http';
 import { LoggerError } from '../../errors.ts';
-import { type Arbiter, disconnect, type Holder } from '../../lib/arbiter.ts';
-import { LONG_SEARCHES } from '../../lib/queues.ts';
-import { isPauseConfirmed, takenBytesOf } from '../../lib/taken-bytes.ts';
 import type { Steps } from '../../lib/turns.ts';
+import { type Arbiter, disconnect, type Holder } from '../../memory/arbiter.ts';
+import { LONG_SEARCHES } from '../../memory/queues.ts';
+import { isPauseConfirmed, takenBytesOf } from '../../memory/taken-bytes.ts';
 import { callerOf, revocationOf } from '../request/access.ts';
 import { hasBody } from '../request/body.ts';
 
@@ -61,7 +61,7 @@ class Place implements Holder {
 }
 
 /**
- * Gives places to readers, by the rule of lib/arbiter.ts. Each has a signal that aborts when its client leaves or is evicted, its token
+ * Gives places to readers, by the rule of memory/arbiter.ts. Each has a signal that aborts when its client leaves or is evicted, its token
  * is revoked or the API closes.
  */
 export class Readers {

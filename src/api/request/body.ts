@@ -14,9 +14,9 @@ import {
 } from 'node:zlib';
 import { type ErrorCode, LoggerError, messageOf } from '../../errors.ts';
 import { COPIED_AT_ONCE_MAX_BYTES, concatInSteps, free } from '../../lib/buffers.ts';
-import { queueOf } from '../../lib/queues.ts';
 import { inTurns } from '../../lib/turns.ts';
 import { firstFrame } from '../../lib/zstd-frame.ts';
+import { queueOf } from '../../memory/queues.ts';
 import type { ArrivingTicket } from '../../service/index.ts';
 
 export interface BodyLimit {

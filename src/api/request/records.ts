@@ -14,8 +14,8 @@ import { type JSON_TYPE, NDJSON } from '../../contract/index.ts';
 import { JsonReader, NotJson, TOKEN } from '../../contract/json-reader.ts';
 import { LoggerError } from '../../errors.ts';
 import { COPIED_AT_ONCE_MAX_BYTES } from '../../lib/buffers.ts';
-import { queueOf } from '../../lib/queues.ts';
 import { inTurns, type Steps } from '../../lib/turns.ts';
+import { queueOf } from '../../memory/queues.ts';
 
 export interface RecordLimits {
   readonly recordBytes: number;

@@ -5,8 +5,8 @@
 import { hash, randomUUID } from 'node:crypto';
 import type { FastifyRequest } from 'fastify';
 import { LRUCache } from 'lru-cache';
-import { PAUSED_SEARCHES } from '../../lib/queues.ts';
 import { mapInTurns } from '../../lib/turns.ts';
+import { PAUSED_SEARCHES } from '../../memory/queues.ts';
 import { stateOf } from '../../search/index.ts';
 import { invalid } from '../request/parameters.ts';
 import type { SearchRun } from './run.ts';

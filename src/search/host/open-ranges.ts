@@ -1,8 +1,8 @@
 // Bounds the ranges that searches have open in the thread. Each takes more than a kilobyte of its heap, so a few counts over all
 // partitions would end the thread. They wait for each other instead.
 import { LoggerError } from '../../errors.ts';
-import { WIDE_SEARCHES } from '../../lib/queues.ts';
 import { PARTITIONS_MAX } from '../../limits.ts';
+import { WIDE_SEARCHES } from '../../memory/queues.ts';
 
 /** One search of all partitions fits beside a round of a search for rows. */
 const OPEN_MAX = PARTITIONS_MAX + 2 * WIDE_SEARCHES.partitions;

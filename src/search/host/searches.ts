@@ -8,10 +8,10 @@ import { isMemoryShort, onMemoryCritical, plannedMemoryBytes } from '../../engin
 import { LoggerError, messageOf } from '../../errors.ts';
 import { isReleasable } from '../../lib/buffers.ts';
 import { loopShare } from '../../lib/loop-share.ts';
-import { WIDE_SEARCHES } from '../../lib/queues.ts';
 import { eachInSteps, filterInTurns, inTurns, mapInTurns, type Steps } from '../../lib/turns.ts';
 import { createZlibGuard, terminate, type ZlibGuard } from '../../lib/zlib.ts';
 import { USUAL_MEMORY_BYTES } from '../../limits.ts';
+import { WIDE_SEARCHES } from '../../memory/queues.ts';
 import type { LoggerService, PartitionLog } from '../../service/index.ts';
 import { Calls } from '../protocol/calls.ts';
 import type {

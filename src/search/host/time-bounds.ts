@@ -5,9 +5,9 @@
 // A bound may be too wide, which costs time, but is never too narrow.
 import { endOffsetOf } from '../../batch/index.ts';
 import { loopShare } from '../../lib/loop-share.ts';
-import { queueOf } from '../../lib/queues.ts';
 import { filterInTurns } from '../../lib/turns.ts';
 import { hasLargeBatches } from '../../limits.ts';
+import { queueOf } from '../../memory/queues.ts';
 import type { PartitionLog } from '../../service/index.ts';
 import {
   AHEAD_MS_MAX,

@@ -1,7 +1,7 @@
 // Reads the records of some offsets in steps, forward or backward: in a block only the batches with a candidate, and elsewhere all.
 import { isMerged } from '../../batch/index.ts';
 import { LoggerError } from '../../errors.ts';
-import { queueOf } from '../../lib/queues.ts';
+import { queueOf } from '../../memory/queues.ts';
 import type { Span } from '../blocks/spans.ts';
 import { readingOf } from '../fields/reading.ts';
 import { paced } from '../filter/pace.ts';

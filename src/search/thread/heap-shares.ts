@@ -1,6 +1,6 @@
 // Divides the search thread's heap among the open aggregations. Those that go on for minutes have a part of their own, so that they
 // take nothing from the others.
-import { RESOURCES } from '../../lib/queues.ts';
+import { RESOURCES } from '../../memory/queues.ts';
 import type { Collector } from '../protocol/types.ts';
 import type { Job } from './scheduler.ts';
 

@@ -7,7 +7,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { LRUCache } from 'lru-cache';
 import { LoggerError } from '../../errors.ts';
-import { LONG_SEARCHES } from '../../lib/queues.ts';
+import { LONG_SEARCHES } from '../../memory/queues.ts';
 import { processorMs } from '../filter/pace.ts';
 
 /** Beside ten other scans, one request of 30 s would not have got the time of a long search. */

@@ -7,8 +7,8 @@ import { encodeBackup, readBackup } from '../../../src/bucket/backup.ts';
 import { folderOf, Reader } from '../../../src/bucket/index.ts';
 import { newStamp, pinKey, stampOf } from '../../../src/bucket/keys.ts';
 import { horizonOf, sweep } from '../../../src/bucket/sweep.ts';
-import { MemoryBudget } from '../../../src/lib/memory-budget.ts';
 import { DEFAULT_PLACE } from '../../../src/log/index.ts';
+import { MemoryBudget } from '../../../src/memory/memory-budget.ts';
 import { leaderIn, URL, valuesIn } from '../../support/bucket-leader.ts';
 import { MemoryBucket } from '../../support/memory-bucket.ts';
 

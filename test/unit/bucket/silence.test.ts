@@ -4,8 +4,8 @@ import { setImmediate as turn } from 'node:timers/promises';
 import { Reader } from '../../../src/bucket/index.ts';
 import { realClock } from '../../../src/lib/clock.ts';
 import { loopShare } from '../../../src/lib/loop-share.ts';
-import { MemoryBudget } from '../../../src/lib/memory-budget.ts';
-import { SILENT_BUCKET } from '../../../src/lib/queues.ts';
+import { MemoryBudget } from '../../../src/memory/memory-budget.ts';
+import { SILENT_BUCKET } from '../../../src/memory/queues.ts';
 import { leaderIn, URL } from '../../support/bucket-leader.ts';
 import { MemoryBucket } from '../../support/memory-bucket.ts';
 

@@ -7,7 +7,7 @@ import type { Backup } from '../../../src/bucket/backup.ts';
 import { Blocks } from '../../../src/bucket/blocks.ts';
 import { unavailable } from '../../../src/bucket/store.ts';
 import { Uploads } from '../../../src/bucket/uploads.ts';
-import { MemoryBudget } from '../../../src/lib/memory-budget.ts';
+import { MemoryBudget } from '../../../src/memory/memory-budget.ts';
 import { leaderIn, valuesIn } from '../../support/bucket-leader.ts';
 import { MemoryBucket } from '../../support/memory-bucket.ts';
 

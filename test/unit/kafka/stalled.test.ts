@@ -6,7 +6,7 @@ import { setImmediate as turn } from 'node:timers/promises';
 import fc from 'fast-check';
 import { recordsOf } from '../../../src/batch/index.ts';
 import { ResponseMemory } from '../../../src/kafka/response-memory.ts';
-import { MemoryBudget } from '../../../src/lib/memory-budget.ts';
+import { MemoryBudget } from '../../../src/memory/memory-budget.ts';
 import { batchOf } from '../../support/kafka-batches.ts';
 import type { KafkaClient } from '../../support/kafka-client.ts';
 import { producing, servedLog } from '../../support/kafka-log.ts';

@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url';
 
 const START = fileURLToPath(new URL('../../../src/logger/start.ts', import.meta.url));
 const API = fileURLToPath(new URL('../../../src/api/index.ts', import.meta.url));
-const BUDGET = fileURLToPath(new URL('../../../src/lib/memory-budget.ts', import.meta.url));
+const BUDGET = fileURLToPath(new URL('../../../src/memory/memory-budget.ts', import.meta.url));
 const LISTED = `
   import { createRequire } from 'node:module';
   await import(${JSON.stringify(START)});

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
 import fc from 'fast-check';
-import { MemoryBudget } from '../../../src/lib/memory-budget.ts';
+import { MemoryBudget } from '../../../src/memory/memory-budget.ts';
 import { Admission } from '../../../src/service/admission.ts';
 
 const admission = () => new Admission({ maxPendingRequests: 2, maxPendingBytes: 10 });

@@ -7,7 +7,7 @@ import { Chunks } from '../../../../src/api/reading/chunks.ts';
 import type { Position } from '../../../../src/api/reading/rows.ts';
 import { releasable } from '../../../../src/lib/buffers.ts';
 import { loopShare } from '../../../../src/lib/loop-share.ts';
-import { MemoryBudget } from '../../../../src/lib/memory-budget.ts';
+import { MemoryBudget } from '../../../../src/memory/memory-budget.ts';
 import { loneLogger } from '../../../support/test-logger.ts';
 
 const KiB = 1024;

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
-import { type AwaitedAccount, MemoryBudget } from '../../../src/lib/memory-budget.ts';
+import { type AwaitedAccount, MemoryBudget } from '../../../src/memory/memory-budget.ts';
 
 async function enter(memory: AwaitedAccount, sizeBytes: number) {
   const attempt = () => {

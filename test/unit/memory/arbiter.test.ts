@@ -3,9 +3,9 @@ import { once } from 'node:events';
 import { type AddressInfo, connect, createServer } from 'node:net';
 import { type TestContext, test } from 'node:test';
 import { setTimeout as sleep, setImmediate as turn } from 'node:timers/promises';
-import { Arbiters, POLL_MS, STALL_MS } from '../../../src/lib/arbiter.ts';
-import { RESOURCES } from '../../../src/lib/queues.ts';
-import { isPauseConfirmed, takenBytesOf } from '../../../src/lib/taken-bytes.ts';
+import { Arbiters, POLL_MS, STALL_MS } from '../../../src/memory/arbiter.ts';
+import { RESOURCES } from '../../../src/memory/queues.ts';
+import { isPauseConfirmed, takenBytesOf } from '../../../src/memory/taken-bytes.ts';
 import { until } from '../../support/until.ts';
 
 /** Enough for a first look at a holder, and for its time to run out. */

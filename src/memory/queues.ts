@@ -1,6 +1,6 @@
 // What waits where: the size of every queue in a logger, and how long a request may wait in it. docs/internals/storage.md#where-requests-wait explains them.
 import { type ErrorCode, LoggerError } from '../errors.ts';
-import { WorkQueue } from './turns.ts';
+import { WorkQueue } from '../lib/turns.ts';
 
 const seconds = 1000;
 
