@@ -54,7 +54,7 @@ The first seconds of each work are not counted: 3, or --warmup.
 --json prints one object a run; --write puts each table into the page as soon as it is measured.
 --logs makes the pods replay the *.log files of a folder, in place of generated text.
 --peer measures another product in place of the loggers. It is downloaded on first use.
---release f669eaa|f2165e4|052873f1|d274a71d|1925b556|5fe409c4|d237e23e|42ef1807|ad96d2f7 measures that release's loggers, except in failover, and in throughput also its client.
+--release f669eaa|f2165e4|052873f1|d274a71d|1925b556|5fe409c4|d237e23e|42ef1807|ad96d2f7|ba114533 measures that release's loggers, except in failover, and in throughput also its client.
 BASELINE=…/checkout makes compare use another built checkout in place of the releases.
 BENCH_LOGGER=…/dist/logger/main.js measures the loggers of another build, and BENCH_COLLECTOR=…/otelcol another Collector.
 figures, details, scale and compare pass other flags on to their works: --seconds 1 gives a quick trial.

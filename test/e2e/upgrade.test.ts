@@ -25,7 +25,7 @@ const WATCH_EVERY_MS = 500;
 const MAJORITY = 2;
 const WAIT = ['--wait', '--timeout', '5m'];
 /** A stopping Consul server of 0.7.0 or 0.9.0 keeps its vote, and one of 0.8.0 gives it up. */
-const WITH_THREE_SERVERS = ['d237e23e', '42ef1807', 'ad96d2f7'];
+const WITH_THREE_SERVERS = ['d237e23e', '42ef1807', 'ad96d2f7', 'ba114533'];
 
 interface Pod {
   readonly spec: { readonly containers: readonly { readonly image: string }[] };

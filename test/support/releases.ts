@@ -20,6 +20,7 @@ export const RELEASES = [
   'd237e23e',
   '42ef1807',
   'ad96d2f7',
+  'ba114533',
 ] as const;
 export type ReleaseName = (typeof RELEASES)[number];
 

@@ -7,9 +7,9 @@ metadata:
     app.kubernetes.io/instance: distributed-logger
     app.kubernetes.io/component: logger
     app.kubernetes.io/part-of: distributed-logger
-    app.kubernetes.io/version: "0.10.0"
+    app.kubernetes.io/version: "0.11.0"
   annotations:
-    checksum/pod: d8dbf1959703cc95cc9d75cf678919b6f4b82a71a5272c3f1b92e899b31ee6c8
+    checksum/pod: 5b90b2f99a731aca1cae92712514eb49530fd5c66d34ca6f3fb005abb255b7fa
 spec:
   replicas: 3
   serviceName: distributed-logger-headless
@@ -67,7 +67,7 @@ spec:
               app.kubernetes.io/component: logger
       containers:
         - name: logger
-          image: distributed-logger:0.10.0
+          image: distributed-logger:0.11.0
           imagePullPolicy: IfNotPresent
           args: [dist/logger/main.js]
           envFrom:
