@@ -9,7 +9,8 @@ import { posix } from 'node:path';
 export const LAYERS: readonly Readonly<Record<string, readonly string[]>>[] = [
   { cli: [] },
   { stack: [] },
-  { logger: [], producer: [], secrets: [], events: [], relay: [] },
+  { logger: [], producer: [], secrets: [], events: [], relay: [], collector: [] },
+  { shipping: ['*'] },
   { api: ['index.ts'], kafka: ['index.ts', 'client.ts', 'forwarder.ts'], export: ['index.ts'] },
   { search: ['index.ts', 'entries.ts'] },
   { service: ['index.ts'] },
