@@ -3,6 +3,7 @@
 // the others.
 
 import { ACCESS_MUTANTS } from './access.ts';
+import { ALERT_MUTANTS } from './alerts.ts';
 import { AUDIT_MUTANTS } from './audit.ts';
 import { BACKUP_MUTANTS } from './backups.ts';
 import { BUCKET_MUTANTS } from './bucket.ts';
@@ -434,6 +435,7 @@ export const SOURCE_MUTANTS: Readonly<Record<string, SourceMutant>> = {
   ...EXPIRY_MUTANTS,
   ...DEPOSED_MUTANTS,
   ...SCAN_MUTANTS,
+  ...ALERT_MUTANTS,
   ...AUDIT_MUTANTS,
   ...INDEX_MUTANTS,
   ...WATCHER_MUTANTS,

@@ -20,13 +20,14 @@ import { app, END_MS, HOUR, rowsOf } from '../../support/trouble.ts';
 const crashed = (name: string, options = {}) =>
   new PodStory(name, Date.now(), options).writes(31, 'panic: no rates').exits(30, 1);
 
-/** Records the posts. `answer` gives the status, or null to leave the request open. */
-async function startReceiver(t, answer = (_request) => 200, tls = null) {
+/** Records the posts. `answer` gives the status, or null to leave the request open. A read gets `active`. */
+async function startReceiver(t, answer = (_request) => 200, tls = null, active = []) {
   const posts = [];
   const listener = async (request, response) => {
     if (request.method === 'POST') posts.push({ headers: request.headers, alerts: await json(request) });
     const status = answer(request);
-    if (status !== null) response.writeHead(status).end('[]');
+    if (status !== null)
+      response.writeHead(status).end(JSON.stringify(request.method === 'GET' ? active : []));
   };
   const server = tls ? createTlsServer(tls, listener) : createServer(listener);
   await once(server.listen(0, '127.0.0.1'), 'listening');
@@ -172,24 +173,65 @@ test('a token that may read no pod logs ends no alert, and a replaced token is u
 
 test('a logger that was cut off from the others ends no alert', async (t) => {
   const { url, store, logger } = await startStore(t);
-  await store(crashed('cart'));
-  logger.isReplaced = true;
+  const cart = crashed('cart');
+  await store(cart);
   const { flag, posts } = await startReceiver(t);
-  const { rounds, printed } = await startSender(t, ['--url', url, flag, '--timeout', '300ms']);
-  await rounds();
+  const args = ['--url', url, flag, '--sender=one'];
+  await (await startSender(t, args)).rounds();
+  // The list of this logger is now empty.
+  await store(cart.stops(5));
+  logger.isReplaced = true;
+  const later = await startReceiver(t, undefined, null, posts[0].alerts);
+  const { rounds, printed } = await startSender(t, args.with(2, later.flag).concat('--timeout=500ms'));
+  await rounds(ROUNDS.ending);
   assert.match(printed[0], /^Cannot search/);
-  assert.deepEqual(posts[0].alerts, []);
+  assert.deepEqual(
+    later.posts.map(({ alerts }) => alerts.map(isFiring)),
+    [[true], [true]],
+  );
+});
+
+test('a redirect is no delivery, and malformed or huge lists of alerts are not adopted', async (t) => {
+  const { url } = await startStore(t);
+  const lastLineWith = async ({ flag }) => {
+    const { rounds, printed } = await startSender(t, ['--url', url, flag, '--sender=one']);
+    await rounds(ROUNDS.ending);
+    return printed.at(-1);
+  };
+  assert.match(await lastLineWith(await startReceiver(t, () => 302)), /^Cannot deliver .*HTTP 302/);
+  const alert = { labels: { workload: 'a' }, annotations: { sender: 'one' }, startsAt: new Date() };
+  const malformed = [null, { ...alert, startsAt: 'soon' }, { ...alert, annotations: null }];
+  const receiver = await startReceiver(t, undefined, null, malformed);
+  assert.match(await lastLineWith(receiver), /^Delivering alerts to \S+$/);
+  assert.deepEqual(
+    receiver.posts.flatMap(({ alerts }) => alerts),
+    [],
+  );
+  const huge = await startReceiver(t, undefined, null, ['x'.repeat(17 * 2 ** 20)]);
+  assert.match(await lastLineWith(huge), /cannot read earlier alerts back/);
+});
+
+test('senders with different selections have different names', async (t) => {
+  const { url, store } = await startStore(t);
+  await store(crashed('cart'));
+  const { flag, posts } = await startReceiver(t);
+  for (const selection of ['-A', '--namespace=shop'])
+    await (await startSender(t, ['--url', url, flag, selection])).rounds();
+  assert.equal(new Set(posts.map(({ alerts }) => alerts[0].annotations.sender)).size, 2);
 });
 
 test('the output of a sender whose failures come and go is no trouble, not even when it stops', async () => {
-  for (const quietSeconds of [0, 900]) {
+  for (const [quietSeconds, text] of [
+    [0, 'Cannot deliver: HTTP 503, connection refused'],
+    [900, 'Delivering alerts'],
+  ]) {
     const story = app('alerts');
     for (let ago = 3 * HOUR, journal = null; ago > quietSeconds; ago -= 30) {
       journal ??= new Journal((text) =>
         story.writes((END_MS - Date.parse(JSON.parse(text).time)) / 1000, text.trim()),
       );
       for (const subject of ['search', 'a', 'b'])
-        journal.note(subject, `Cannot deliver: HTTP 503, connection refused at ${ago}`, END_MS - 1000 * ago);
+        journal.note(subject, `${text} at ${ago}`, END_MS - 1000 * ago);
     }
     assert.ok(story.lines.length > 100);
     assert.deepEqual(await rowsOf([story, app('web').every(20, 3 * HOUR, 0, 'hello')]), []);

@@ -174,6 +174,80 @@ test('a replica that responds late gives its labels to an unsent alert, and revi
   assert.deepEqual([ledger.size, ledger.outgoing(NOW_MS).resolved.map(nameOf)], [1, ['over crash']]);
 });
 
+/** The alerts that an earlier sender has left in Alertmanager. */
+function leftBehind(rows, policy = {}) {
+  const { ledger } = setUp(policy);
+  ledger.update(listOf(rows), NOW_MS);
+  return ledger.outgoing(NOW_MS).firing;
+}
+
+test("only the sender's own alerts are adopted, within its limit, and without a cause that it must omit", () => {
+  const { ledger, rounds } = setUp({ limit: 1, omitsCause: true });
+  ledger.adopt(leftBehind([row('theirs')], { sender: 'other' }));
+  ledger.adopt(leftBehind(['a', 'b', 'c', 'd'].map((name) => row(name))));
+  assert.deepEqual(ledger.outgoing(NOW_MS).firing, []);
+  assert.deepEqual(rounds(1, null), ['+a crash', '+b crash', '+c crash']);
+  assert.doesNotMatch(JSON.stringify(ledger.outgoing(NOW_MS)), /no rates/);
+});
+
+test('a replica that responds late does not change the labels of an alert that was sent', () => {
+  const { ledger, rounds } = setUp();
+  rounds(1, [row('cart', 'kubernetes')]);
+  ledger.adopt(leftBehind([row('cart')]));
+  assert.deepEqual(rounds(1, [row('cart', 'kubernetes')]), []);
+});
+
+test('a single failure neither shortens the recovery from an outage, nor adds to earlier failures', () => {
+  const { rounds } = setUp();
+  rounds(1, [row('cart')]);
+  rounds(20, null);
+  assert.deepEqual([...rounds(1, []), ...rounds(1, null), ...rounds(ROUNDS.recovery - 2, [])], []);
+  assert.deepEqual(rounds(1, []), ['-cart crash']);
+  rounds(1, [row('cart')]);
+  rounds(1, []);
+  rounds(1, null);
+  assert.deepEqual(rounds(1, []), ['-cart crash']);
+});
+
+test('an old problem needs two lists if the first search has failed', () => {
+  const { rounds } = setUp();
+  rounds(1, null);
+  assert.deepEqual(rounds(1, [row('old', 'crash', OLD)]), []);
+});
+
+test('only a whole list ends the alert about a cut list, and forgets the incomplete ones', () => {
+  const { ledger, rounds } = setUp();
+  rounds(1, [], { isWhole: false, isCut: true });
+  rounds(1, []);
+  assert.deepEqual(rounds(3, [], { isWhole: false }), []);
+  assert.deepEqual(ledger.outgoing(NOW_MS).firing.map(nameOf), ['TroubleListCut']);
+  assert.deepEqual(rounds(1, []), ['-TroubleListCut']);
+  assert.deepEqual(rounds(ROUNDS.incomplete - 1, [], { isWhole: false }), []);
+});
+
+test('a recheck starts no alert for a silence, which depends on the other workloads', () => {
+  const { ledger, changes } = setUp();
+  ledger.recheck(listOf([row('quiet', 'silence')]), [row('quiet')], NOW_MS);
+  assert.deepEqual(changes(), []);
+});
+
+test('an alert that may be over is not sent, and its end is one that every Alertmanager accepts', () => {
+  const { ledger, rounds } = setUp();
+  rounds(1, [row('cart', 'crash', { since: NOW_MS })]);
+  rounds(1, []);
+  assert.deepEqual(ledger.outgoing(NOW_MS).firing, []);
+  rounds(1, []);
+  const [{ startsAt, endsAt }] = ledger.outgoing(NOW_MS).resolved;
+  assert.ok(startsAt <= endsAt && Date.parse(endsAt) <= NOW_MS - 30_000, `${startsAt} to ${endsAt}`);
+  rounds(1, [row('cart')]);
+  assert.deepEqual(ledger.outgoing(NOW_MS).resolved, []);
+});
+
+test('labels are well formed, and a cause is bounded', () => {
+  const [{ labels, annotations }] = leftBehind([row('a\ud800', 'crash', { cause: 'x'.repeat(5000) })]);
+  assert.deepEqual([labels.workload, annotations.cause.length], ['a\ufffd', 1000]);
+});
+
 test('ended alerts are kept within a bound', () => {
   const { ledger, rounds } = setUp({ limit: 2 });
   for (let at = 0; at < 50; at += 1) rounds(ROUNDS.ending, [row(`app-${at}`)]);

@@ -1,0 +1,251 @@
+// Faults that make the alert sender end, repeat or lose an alert after a rare failure.
+import { mutantsOf, unit } from './faults.ts';
+
+const ALERT = 'src/cli/alerts/alert.ts';
+const ALERTMANAGER = 'src/cli/alerts/alertmanager.ts';
+const COMMAND = 'src/cli/alerts/command.ts';
+const CREDENTIALS = 'src/cli/alerts/credentials.ts';
+const DELIVERY = 'src/cli/alerts/delivery.ts';
+const JOURNAL = 'src/cli/alerts/journal.ts';
+const LEDGER = 'src/cli/alerts/ledger.ts';
+const LISTS = 'src/cli/alerts/lists.ts';
+const SENDER = 'src/cli/alerts/sender.ts';
+
+const ledger = unit('cli/alerts/ledger');
+const lists = unit('cli/alerts/lists');
+const sender = unit('cli/alerts/sender');
+const whole = { tests: ['test/integration/cli/alert-sender.test.ts'] };
+
+export const ALERT_MUTANTS = mutantsOf({
+  'alerts: a logger that is cut off gives the list': [LISTS, '      linearizable: true,\n', '', whole],
+  'alerts: a logger that is cut off names the cluster': [
+    LISTS,
+    'limit: 1, linearizable: true',
+    'limit: 1',
+    lists,
+  ],
+  'alerts: a lost permission ends all alerts': [LISTS, 'found.matches === 0', 'false', lists],
+  'alerts: any readable topic counts as a permission': [LISTS, 'selects(topics, name)', 'name', lists],
+  'alerts: an incomplete list counts as whole': [LISTS, 'complete && !isCut', '!isCut', lists],
+  'alerts: a cut list counts as whole': [LISTS, 'complete && !isCut', 'complete', lists],
+  'alerts: problems that have ended cut the list': [
+    LISTS,
+    ' && trouble.at(-1)?.ended === undefined',
+    '',
+    lists,
+  ],
+  'alerts: a problem that has ended alerts': [
+    LISTS,
+    '({ ended }) => ended === undefined',
+    '() => true',
+    lists,
+  ],
+  'alerts: a row that was not examined alerts': [LISTS, 'complete || cause !== undefined', 'true', lists],
+  'alerts: a failed search for the cluster drops the label': [
+    LISTS,
+    'throw new Error(`the cluster',
+    'void new Error(`the cluster',
+    lists,
+  ],
+  'alerts: one cluster is given to the rows of several': [
+    LISTS,
+    'namesClusters ? ongoing :',
+    'false ? ongoing :',
+    lists,
+  ],
+  'alerts: a search has no deadline': [LISTS, ', deadlineSignal(this.#selection.timeoutMs)]', ']', lists],
+  'alerts: a recheck has too many terms': [LISTS, '.slice(0, RECHECK_MAX.workloads)', '', lists],
+  'alerts: a recheck has too many characters': [LISTS, 'characters <= RECHECK_MAX.characters', 'true', lists],
+  'alerts: a recheck ignores the selection': [LISTS, '[this.#selection.query, asked', '[asked', lists],
+  'alerts: a name can change the query of a recheck': [
+    LISTS,
+    "value.replace(/[\"\\\\]/g, '\\\\$&')",
+    'value',
+    lists,
+  ],
+
+  'alerts: a failed search lets alerts expire': [SENDER, '      this.#ledger.hold();\n', '', sender],
+  'alerts: an invalid selection is retried forever': [
+    SENDER,
+    "error.code === 'invalid-query'",
+    'false',
+    sender,
+  ],
+  'alerts: any refused search ends the sender': [SENDER, "error.code === 'invalid-query'", 'true', sender],
+  'alerts: the first search does not wait for earlier alerts': [
+    SENDER,
+    '    await this.#adoption;\n',
+    '',
+    sender,
+  ],
+  'alerts: the first search waits for every replica': [SENDER, 'Promise.any(', 'Promise.all(', sender],
+  'alerts: workloads that a list left out are never checked': [
+    SENDER,
+    '    await this.#recheck();\n',
+    '',
+    sender,
+  ],
+  'alerts: a failed recheck ends the sender': [
+    SENDER,
+    '    } catch (error) {\n      this.#parts',
+    '    } catch (error) {\n      throw error;\n      this.#parts',
+    sender,
+  ],
+
+  'alerts: requests pile up at a slow Alertmanager': [
+    DELIVERY,
+    'this.#running ??=',
+    'this.#running =',
+    sender,
+  ],
+  'alerts: a failed read of earlier alerts is final': [
+    DELIVERY,
+    '        this.#adoption = null;\n',
+    '',
+    sender,
+  ],
+  'alerts: a failed read stops the delivery': [
+    DELIVERY,
+    '.then(() => null, messageOf)',
+    '.then(() => null)',
+    sender,
+  ],
+  'alerts: an end counts as delivered before it is accepted': [
+    DELIVERY,
+    '!this.#deliveredEnds.has(alert)',
+    '!this.#deliveredEnds.has(alert) && this.#deliveredEnds.add(alert)',
+    sender,
+  ],
+  'alerts: a wrong address shows only with the first alert': [DELIVERY, 'at === 0 || ', '', sender],
+  'alerts: a failed delivery looks healthy': [DELIVERY, '.labels(url).set(0)', '.labels(url).set(1)', sender],
+
+  'alerts: a redirect counts as delivered': [
+    ALERTMANAGER,
+    'response.status < 300',
+    'response.status < 400',
+    whole,
+  ],
+  'alerts: a malformed alert is adopted': [
+    ALERTMANAGER,
+    'Number.isNaN(Date.parse(startsAt))',
+    'false',
+    whole,
+  ],
+  'alerts: an alert without texts is adopted': [
+    ALERTMANAGER,
+    '!isTexts(labels) || !isTexts(annotations) || ',
+    '',
+    whole,
+  ],
+  'alerts: a response has any size': [ALERTMANAGER, '= 16 * 1024 * 1024', '= Infinity', whole],
+  'alerts: a token file that is being replaced sends no token': [
+    CREDENTIALS,
+    '      // The file is being replaced.',
+    "      content = '';",
+    whole,
+  ],
+  'alerts: senders with different selections have one name': [
+    COMMAND,
+    '[loggers, query, topics, kinds]',
+    '[loggers, topics, kinds]',
+    whole,
+  ],
+  'alerts: the output of the sender is steady': [
+    JOURNAL,
+    'this.#printsMs.length >= PRINTS.max',
+    'false',
+    whole,
+  ],
+
+  "alerts: another sender's alerts are adopted": [
+    LEDGER,
+    'content.annotations.sender !== this.#policy.sender',
+    'false',
+    ledger,
+  ],
+  'alerts: a late replica changes the labels of a sent alert': [LEDGER, 'known?.isSent || ', '', ledger],
+  'alerts: a late replica revives an ended alert': [
+    LEDGER,
+    ' || this.#resolved.has(labelsKeyOf(content))',
+    '',
+    ledger,
+  ],
+  'alerts: any number of alerts is adopted': [LEDGER, 'this.#firing.size < this.#sizeMax', 'true', ledger],
+  'alerts: an adopted alert keeps a cause that must be omitted': [
+    LEDGER,
+    'this.#policy.omitsCause ?',
+    'false ?',
+    ledger,
+  ],
+  'alerts: an adopted alert is sent without evidence': [
+    LEDGER,
+    'isSent: true, isDue: false',
+    'isSent: true, isDue: true',
+    ledger,
+  ],
+  'alerts: alerts expire during an outage': [
+    LEDGER,
+    'this.#firing.values()) alert.isDue = true',
+    'this.#firing.values()) void alert',
+    ledger,
+  ],
+  'alerts: a short failure shortens the recovery from an outage': [
+    LEDGER,
+    'Math.max(\n      this.#recoveredRound,',
+    'Math.max(\n      0,',
+    ledger,
+  ],
+  'alerts: separate failures add up to an outage': [LEDGER, '    this.#failedRounds = 0;\n', '', ledger],
+  'alerts: the first list after a failed start needs no confirmation': [
+    LEDGER,
+    '    this.#listed ??= new Set();\n',
+    '',
+    ledger,
+  ],
+  'alerts: a backlog ends an alert': [LEDGER, ' || !this.#isRecovered) return', ') return', ledger],
+  'alerts: a backlog starts an alert': [LEDGER, 'this.#isRecovered && (', '(', ledger],
+  'alerts: an incomplete list ends an alert': [
+    LEDGER,
+    'else if (isWhole) this',
+    'else if (true) this',
+    ledger,
+  ],
+  'alerts: an incomplete list lets an alert expire': [LEDGER, '      else alert.isDue = true;\n', '', ledger],
+  'alerts: an incomplete list ends the alert about a cut list': [
+    LEDGER,
+    'cut !== undefined && list.isWhole',
+    'cut !== undefined',
+    ledger,
+  ],
+  'alerts: an incomplete list lets the alert about a cut list expire': [
+    LEDGER,
+    ') cut.isDue = true',
+    ') void cut',
+    ledger,
+  ],
+  'alerts: separate incomplete lists add up': [
+    LEDGER,
+    'list.isWhole ? 0 : this',
+    'list.isWhole ? this.#incompleteLists : this',
+    ledger,
+  ],
+  'alerts: separate absences add up': [LEDGER, '    alert.absences = 0;\n', '', ledger],
+  'alerts: an alert that may be over is sent again': [LEDGER, '    alert.isDue = false;\n', '', ledger],
+  'alerts: a recheck ends alerts that it did not ask about': [
+    LEDGER,
+    'keys.has(workloadKeyOf(content.labels))',
+    'true',
+    ledger,
+  ],
+  'alerts: a recheck starts an alert for a silence': [LEDGER, "kind !== 'silence'", 'true', ledger],
+  'alerts: an alert that starts again is also sent as ended': [
+    LEDGER,
+    '    this.#resolved.delete(labelsKeyOf(content));\n',
+    '',
+    ledger,
+  ],
+  'alerts: an Alertmanager whose clock is behind misses an end': [LEDGER, 'nowMs - SKEW_MS', 'nowMs', ledger],
+  'alerts: an alert ends before it starts': [LEDGER, 'Math.min(startsMs, endsMs)', 'startsMs', ledger],
+  'alerts: a label is not read back as it was sent': [ALERT, 'workload.toWellFormed()', 'workload', ledger],
+  'alerts: a cause has any length': [ALERT, 'text.length > TEXT_CHARS_MAX', 'false', ledger],
+});

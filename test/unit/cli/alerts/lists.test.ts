@@ -1,0 +1,92 @@
+// What the sender concludes from a response of the loggers.
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { test } from 'node:test';
+import { Lists } from '../../../../src/cli/alerts/lists.ts';
+import { parseQuery } from '../../../../src/search/query/syntax.ts';
+
+const row = (workload: string, more = {}) => ({
+  ...{ namespace: 'shop', workload, kind: 'crash', cause: 'no rates', query: `workload:=${workload}` },
+  ...more,
+});
+const namesOf = (rows) => rows.map(({ cluster, workload }) => `${cluster}/${workload}`);
+
+/** `asked` has the options of each search. */
+function setUp(trouble, found = {}, client = {}) {
+  const asked = [];
+  const standIn = {
+    topics: async () => [{ name: 'pods' }],
+    async searchTrouble(options) {
+      asked.push(options);
+      return { trouble, troubleCount: trouble.length, events: [], matches: 9, complete: true, ...found };
+    },
+    async *search(options) {
+      asked.push(options);
+      yield { records: [{ source: { cluster: 'east' } }] };
+    },
+    ...client,
+  };
+  const selection = { query: 'namespace:=shop', topics: ['pods*'], timeoutMs: 20 };
+  return { lists: new Lists(standIn, selection, new AbortController().signal), asked };
+}
+
+test('a list is whole only if it is complete and has room for all ongoing problems', async () => {
+  const ended = row('over', { ended: 1 });
+  for (const [trouble, found, expected] of [
+    [[row('cart'), ended], {}, { isWhole: true, isCut: false }],
+    [[row('cart'), ended], { troubleCount: 5 }, { isWhole: true, isCut: false }],
+    [[row('cart')], { troubleCount: 5 }, { isWhole: false, isCut: true }],
+    [[row('cart')], { complete: false }, { isWhole: false, isCut: false }],
+  ]) {
+    const list = await setUp(trouble, found).lists.all();
+    assert.partialDeepStrictEqual(list, expected);
+    assert.deepEqual(namesOf(list.rows), ['east/cart']);
+  }
+});
+
+test('a row that an incomplete list did not examine is only a suspect', async () => {
+  const trouble = [row('cart'), row('web', { cause: undefined })];
+  const { rows, suspects } = await setUp(trouble, { complete: false }).lists.all();
+  assert.deepEqual([namesOf(rows), namesOf(suspects)], [['east/cart'], ['east/web']]);
+});
+
+test('an empty list counts only if the token can read a selected topic', async () => {
+  assert.equal((await setUp([], { matches: 0 }).lists.all()).isWhole, true);
+  const blind = setUp([], { matches: 0 }, { topics: async () => [{ name: 'orders' }] });
+  await assert.rejects(blind.lists.all(), /no topic that the token can read/);
+});
+
+test('the leader names the cluster, and without that name there is no list', async () => {
+  const { lists, asked } = setUp([row('cart')]);
+  await lists.all();
+  assert.deepEqual(
+    asked.map(({ linearizable }) => linearizable),
+    [true, true],
+  );
+  const search = () => {
+    throw new Error('no leader');
+  };
+  await assert.rejects(setUp([row('cart')], {}, { search }).lists.all(), /cluster of the rows is unknown/);
+  const several = await setUp([row('cart', { cluster: 'west' }), row('web')]).lists.all();
+  assert.deepEqual(namesOf(several.rows), ['west/cart', 'undefined/web']);
+});
+
+test('a search that gets no response is given up', { timeout: 30_000 }, async (t) => {
+  const awake = setInterval(() => {}, 1000);
+  t.after(() => clearInterval(awake));
+  const searchTrouble = ({ signal }) => once(signal, 'abort').then(() => signal.throwIfAborted());
+  await assert.rejects(setUp([], {}, { searchTrouble }).lists.all(), { name: 'TimeoutError' });
+});
+
+test('a recheck is a valid query within the selection, whatever the names are', async () => {
+  for (const workload of ['a', 'a'.repeat(253), 'a" OR (\\']) {
+    const { lists, asked } = setUp([]);
+    const wanted = Array.from({ length: 50 }, () => ({ namespace: 'n', workload }));
+    const [, checked] = await lists.only(wanted);
+    const [{ query }] = asked;
+    assert.match(query, /^\(namespace:=shop\) AND /);
+    assert.ok(checked.length > 0);
+    assert.equal(query.split('pod:=').length - 1, checked.length);
+    assert.equal(JSON.stringify(parseQuery(query)).includes(JSON.stringify(workload)), true);
+  }
+});
