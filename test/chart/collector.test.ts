@@ -5,6 +5,7 @@ import { describe, it } from 'node:test';
 import { parse } from 'yaml';
 import { COLLECTOR_MODULE } from '../../scripts/tools/index.ts';
 import { BOUNDS } from '../../src/api/bounds.ts';
+import { LEVEL_NAMES } from '../../src/search/fields/levels.ts';
 import { get, onlyContainer, spec, type Workload } from '../support/manifests.ts';
 import { chartDirectory, conformityProblems, type Manifest, render, renderText } from '../support/tools.ts';
 import { merged, type Values } from '../support/values.ts';
@@ -45,6 +46,15 @@ describe('the collector in the chart', () => {
       const pod = podOf(await collected({ collector: { image } }));
       assert.equal(onlyContainer(pod).image, `otel/opentelemetry-collector-k8s:${version}`);
     }
+  });
+
+  it('knows the same names of levels as the loggers', async () => {
+    const template = await readFile(`${chartDirectory}/templates/collector/_indented.tpl`, 'utf8');
+    const listed = (list: string) => new RegExp(`\\$${list} := "(.+)"`).exec(template)[1].split('|');
+    const known = (...levels: string[]) =>
+      [...LEVEL_NAMES].flatMap(([name, level]) => (levels.includes(level) ? name.toUpperCase() : []));
+    assert.deepEqual(new Set(listed('quiet')), new Set(known('trace', 'debug', 'info')));
+    assert.deepEqual(new Set(listed('loud')), new Set(known('warn', 'error', 'fatal')));
   });
 
   it('mounts the loggers’ authority without their key, and the clients’ token', async () => {

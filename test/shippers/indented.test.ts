@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { rename } from 'node:fs/promises';
 import { test } from 'node:test';
 import { format } from 'node:util';
+import { LEVEL_NAMES } from '../../src/search/fields/levels.ts';
 import { sharedConsul } from '../support/consul.ts';
 import { linesOf, PART_BYTES, setUp, textOf, timeAt, withLongTimers, written } from './collector-node.ts';
 
@@ -24,6 +25,11 @@ const REPORTS = [
   ['order failed\n  GET /v1/cart\n  POST /v1/charges 502'],
   ['order failed:\n  --> POST /v1/charges\n  <-- 502 Bad Gateway'],
   ['order failed\n  2026-01-31 12:00:00 timeout\n  2026-01-31 12:00:05 refused'],
+  ['ERROR no INFO for the order\n', failure('no basket')],
+  ['failed to load the info\n', failure('no basket')],
+  ['INFO retrying after:\n', failure('no basket')],
+  ['INFO scanned\n  CRITICAL 3\n  NOTICE 9'],
+  ['order failed\n  2026-01-31 12:00:00 infrastructure is down\n  2026-01-31 12:00:05 HTTP 502'],
   ['order is invalid\n  ERROR no name\n  WARNING: old field'],
 ].map((words) => format(...words));
 const consul = sharedConsul();
@@ -106,6 +112,30 @@ test('indented lines keep their own records and times, unless they were written 
       ' 2026-01-31 12:00:00 [main] ERROR no price',
       ' 2026-01-31 12:00:00 error: no cart',
       ' 2026-01-31 12:00:00 [warn] no name',
+    ],
+    levels: [...LEVEL_NAMES.keys()].flatMap((name) => [
+      'listening',
+      ` 2026-01-31 12:00:00 ${name} paid`,
+      'listening',
+      ` 2026-01-31 12:00:00 [main] [${name.toLowerCase()}] paid`,
+      ' INFO stored',
+      ` ${name.toUpperCase()} paid`,
+    ]),
+    'after-info': [
+      ...[
+        'INFO stored',
+        'info: stored',
+        '2026-01-31 12:00:00 info stored',
+        '2026-01-31 12:00:00,123 - root - DEBUG - stored',
+        'time=2026-01-31T12:00:00Z level=info msg=stored',
+        'I0131 12:00:00.000001 1 main.go:7] stored',
+        ' 2026-01-31 12:00:00 INF stored',
+      ].flatMap((line) => [line, '  Error: one\n    at f (/app/a.js:1:1)', line, ' TypeError: two']),
+      ' 2026-01-31 12:00:00 INF stored',
+      ' 2026-01-31 12:00:00 KeyError: no cart',
+      ' INFO stored',
+      ' INF stored',
+      ' ERR no stock',
     ],
     // These only resemble the lines of Rich.
     unpadded: [

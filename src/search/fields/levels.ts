@@ -21,6 +21,11 @@ const NAMES = tableOf({
   fatal: 'fatal 60 ftl fata critical crit panic dpanic alert emerg emergency',
 });
 
+/** The names that are a level in the text of a line, in lower and upper case. There, a number or `http` is not one. */
+export const LEVEL_NAMES: ReadonlyMap<string, Level> = new Map(
+  [...NAMES].filter(([name]) => !/^(?:\d+|http)$/i.test(name)),
+);
+
 /** These mean a level only at the place where a format has one. The signs are Redis's. */
 const MARKS = tableOf({
   trace: 't v trac',
