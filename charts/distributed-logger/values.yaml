@@ -287,8 +287,10 @@ producer:
   podLabels: {}
 
 collector:
-  # Run the OpenTelemetry Collector on every node to collect the logs of all pods (see docs/how-to/collect-pod-logs.md). Its namespace must allow the privileged Pod Security Standard.
+  # Run a collector on every node to collect the logs of all pods (see docs/how-to/collect-pod-logs.md). Its namespace must allow the privileged Pod Security Standard.
   enabled: false
+  # Run the built-in collector instead of the OpenTelemetry Collector. With true, the chart keeps the OpenTelemetry Collector if other values suggest that the built-in one might not work, and the output of Helm gives the reason. always: run it even then.
+  builtin: false
   # Existing namespace in which to run the collector. Empty: the namespace of the release.
   namespace: ""
   # Topic for pod logs. The chart creates the topic, and sets its retention.bytes to fit the volumes unless you set that in logger.topics.
@@ -301,10 +303,16 @@ collector:
   includeNamespaces: []
   # Namespaces to exclude from collection. An asterisk matches any characters.
   excludeNamespaces: []
+  # Names of containers to exclude from collection, such as istio-proxy. An asterisk matches any characters. Requires the built-in collector.
+  excludeContainers: []
+  # Drop each line that matches one of these regular expressions (RE2), such as GET /healthz. Requires the built-in collector.
+  excludeLines: []
   # Name of this Kubernetes cluster, which is added to each log line as the label cluster. Empty: no cluster label.
   clusterName: ""
   # In a remote cluster, the URL of the central install, such as https://logs.example.com (see docs/how-to/several-clusters.md). Requires values-remote.yaml. Empty: send to the loggers of this release.
   endpoint: ""
+  # URL of an HTTP proxy through which to reach collector.endpoint, such as http://proxy.example.com:3128. Requires the built-in collector. Empty: connect directly.
+  proxy: ""
   # Join a stack trace from Java, Python, Go, Node.js or .NET with the preceding log line. The collector then holds the newest line of each pod in memory for a second, unless the line is JSON.
   multiline: false
   # Pods whose lines are never joined, as NAMESPACE/POD. An asterisk matches any characters, as in shop/web-*.
@@ -343,7 +351,7 @@ collector:
     tag: 0.165.0
     # Pull policy of the Collector image.
     pullPolicy: IfNotPresent
-  # Additional Collector configuration, which is merged over the chart's configuration. A list replaces the chart's list instead of extending it.
+  # Additional configuration of the OpenTelemetry Collector, which is merged over the chart's configuration. A list replaces the chart's list instead of extending it.
   extraConfig: {}
   # Resource requests and limits. The default requests are enough for a node that logs little; for a node with 3 GB of logs per day, request 100m and 128Mi.
   resources:
@@ -610,4 +618,4 @@ extraObjects: []
 remoteClusters: {}
 
 # Do not change this value. After `helm upgrade --reuse-values`, a newer chart uses it to determine which of its default values are missing.
-valuesRevision: 17
+valuesRevision: 18

@@ -61,6 +61,12 @@ const ofCollector = (value: unknown, line: string, ...alsoChanges: string[]): Sw
   changes: [COLLECTOR, ...alsoChanges],
 });
 
+const BUILTIN = { collector: { builtin: true } };
+const ofBuiltin = (value: unknown, line: string): Switch => ({
+  ...ofCollector(value, line, COLLECTOR_SETTINGS),
+  along: BUILTIN,
+});
+
 const ofAlerts = (value: unknown, line: string, along = {}): Switch => ({
   value,
   within: 'alerting',
@@ -618,6 +624,9 @@ export const SWITCHES: Readonly<Record<string, Switch>> = {
     ...ofCollector(['shop/web-*'], 'id: find-unjoined-pods', COLLECTOR_SETTINGS),
     along: { collector: { multiline: true } },
   },
+  'collector.builtin': ofCollector(true, 'command: [node, dist/collector/main.js]', COLLECTOR_SETTINGS),
+  'collector.excludeContainers': ofBuiltin(['istio-*'], '"istio-*"'),
+  'collector.excludeLines': ofBuiltin(['GET /healthz'], '"GET /healthz"'),
   'collector.queueBytes': ofCollector('5Gi', 'queue_size: 5368709120', COLLECTOR_SETTINGS),
   'collector.hostPath': ofCollector('/mnt/', 'path: "/mnt/default/distributed-logger-collector"'),
   'collector.dockerPath': ofCollector('/docker', 'mountPath: "/docker"'),
@@ -982,6 +991,13 @@ export const SWITCHES: Readonly<Record<string, Switch>> = {
     within: 'remote',
     line: 'args: ["4319", "https://other.test/logs"]',
     changes: [COLLECTOR, 'Deployment/-events'],
+  },
+  'collector.proxy': {
+    value: 'http://proxy.test:3128',
+    within: 'remote',
+    along: BUILTIN,
+    line: '"proxy": "http://proxy.test:3128",',
+    changes: [COLLECTOR, COLLECTOR_SETTINGS, 'Deployment/-events', 'ConfigMap/-events'],
   },
   remoteClusters: {
     value: { prod: { budgetBytes: '1Gi', tokenSecret: { name: 'prod-token' } } },

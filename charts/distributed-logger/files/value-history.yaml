@@ -388,3 +388,8 @@
   collector:
     endpoint: ""
   remoteClusters: {}
+- collector:
+    builtin: false
+    excludeContainers: []
+    excludeLines: []
+    proxy: ""

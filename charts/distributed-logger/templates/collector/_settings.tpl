@@ -10,9 +10,30 @@ labels:
   {{- include "distributed-logger.labels" (list . "collector") | nindent 2 }}
 {{- end -}}
 
+{{/* The base URL of the loggers that store the collected lines. */}}
+{{- define "distributed-logger.loggersEndpoint" -}}
+{{- if .Values.logger.enabled -}}
+{{ include "distributed-logger.apiScheme" . }}://{{ include "distributed-logger.leaderServiceName" . }}.{{ .Release.Namespace }}.svc:{{ .Values.leaderService.port }}
+{{- else -}}
+{{ trimSuffix "/" .Values.collector.endpoint }}
+{{- end -}}
+{{- end -}}
+
 {{/* The collector's topics as JSON, the main one first. */}}
 {{- define "distributed-logger.collectorTopics" -}}
 {{- prepend (values (.Values.collector.namespaceTopics | default dict) | sortAlpha) .Values.collector.topic | uniq | toJson -}}
+{{- end -}}
+
+{{/* The patterns of the namespaces that one topic includes and excludes, as JSON. Takes (list $ "topic"). */}}
+{{- define "distributed-logger.collectorNamespaces" -}}
+{{- $collector := (first .).Values.collector -}}
+{{- $isMain := eq (last .) $collector.topic -}}
+{{- $included := $isMain | ternary ($collector.includeNamespaces | default (list "*")) list -}}
+{{- $excluded := $collector.excludeNamespaces | default list -}}
+{{- range $namespace, $topic := $collector.namespaceTopics -}}
+{{- if eq $topic (last $) }}{{ $included = append $included $namespace }}{{ else if $isMain }}{{ $excluded = append $excluded $namespace }}{{ end -}}
+{{- end -}}
+{{- dict "included" $included "excluded" $excluded | toJson -}}
 {{- end -}}
 
 {{/*

@@ -3,7 +3,8 @@
 {{- $collector := .Values.collector }}
 {{- $fullname := include "distributed-logger.fullname" . }}
 {{- $secrets := include "distributed-logger.collectorSecrets" . | fromJson }}
-{{- $config := include "distributed-logger.eventsConfig" . }}
+{{- $isBuiltin := include "distributed-logger.isBuiltin" . | empty | not }}
+{{- $config := include (ternary "distributed-logger.builtinConfig" "distributed-logger.eventsConfig" $isBuiltin) . }}
 {{- $metadata := set (include "distributed-logger.collectorMetadata" . | fromYaml) "name" (print $fullname "-events") }}
 {{- $position := set (deepCopy $metadata) "name" (print $fullname "-events-position") }}
 {{- /* The collectors' labels, so that their NetworkPolicy, monitor and alerts cover this pod. Controllers tell their pods by the owner. */}}
@@ -13,7 +14,7 @@ kind: ConfigMap
 metadata:
   {{- toYaml $metadata | nindent 2 }}
 data:
-  config.yaml: |
+  config.{{ ternary "json" "yaml" $isBuiltin }}: |
     {{- $config | nindent 4 }}
 ---
 # The watcher saves here how far it has come, so that the next pod neither repeats nor misses a line.
@@ -75,8 +76,15 @@ spec:
       {{- include "distributed-logger.podSettings" (list . "collector" (pick .Values.logger "nodeSelector" "tolerations" "priorityClassName") .Values.podSecurityContext) | nindent 6 }}
       containers:
         - name: collector
+          {{- if $isBuiltin }}
+          # Otherwise V8 lets the garbage of parsed pods grow to several times the live heap.
+          command: [node, --optimize-for-size, dist/events/main.js]
+          args: [--config=/config/config.json, {{ $position.name }}]
+          {{- include "distributed-logger.builtinContainer" . | nindent 10 }}
+          {{- else }}
           args: [--config=/config/config.yaml]
           {{- include "distributed-logger.collectorContainer" (list . false) | nindent 10 }}
+          {{- end }}
           volumeMounts:
             - name: config
               mountPath: /config
@@ -84,6 +92,7 @@ spec:
             {{- range $volume, $_ := $secrets }}
             {{- include "distributed-logger.secretMount" $volume | nindent 12 }}
             {{- end }}
+        {{- if not $isBuiltin }}
         - name: watcher
           image: {{ include "distributed-logger.image" . }}
           imagePullPolicy: {{ .Values.image.pullPolicy }}
@@ -96,6 +105,7 @@ spec:
             {{- toYaml (.Values.containerSecurityContext | default dict) | nindent 12 }}
         {{- if not .Values.logger.enabled }}
         {{- include "distributed-logger.relayContainer" . | nindent 8 }}
+        {{- end }}
         {{- end }}
       volumes:
         - name: config

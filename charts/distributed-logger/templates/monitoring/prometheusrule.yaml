@@ -15,7 +15,7 @@
 {{- if not $.Values.logger.enabled }}
 {{- /* A remote cluster has only collectors. */}}
 {{- $own := list }}
-{{- range $spec.groups }}{{ range .rules }}{{ if contains "otelcol_" .expr }}{{ $own = append $own . }}{{ end }}{{ end }}{{ end }}
+{{- range $spec.groups }}{{ range .rules }}{{ if contains `job="distributed-logger-collector"` .expr }}{{ $own = append $own . }}{{ end }}{{ end }}{{ end }}
 {{- $spec = dict "groups" (list (dict "name" "distributed-logger-collector" "rules" $own)) }}
 {{- end }}
 apiVersion: monitoring.coreos.com/v1

@@ -1,4 +1,4 @@
-{{/* A release in a remote cluster has no loggers. Its collectors send to the loggers of another cluster, through a relay (src/relay). */}}
+{{/* A release in a remote cluster has no loggers. Its collectors send to the loggers of another cluster. */}}
 
 {{/* Checks the values of such a release, and sets the topic that the cluster's token allows. */}}
 {{- define "distributed-logger.planSender" -}}
@@ -27,35 +27,8 @@
 {{- end -}}
 {{- end -}}
 
-{{/* Where the Collector sends its requests. */}}
-{{- define "distributed-logger.collectorEndpoint" -}}
-{{- if .Values.logger.enabled -}}
-{{ include "distributed-logger.apiScheme" . }}://{{ include "distributed-logger.leaderServiceName" . }}.{{ .Release.Namespace }}.svc:{{ .Values.leaderService.port }}
-{{- else -}}
-http://127.0.0.1:4319
-{{- end -}}
-{{- end -}}
-
-{{- define "distributed-logger.relayContainer" -}}
-{{- $ca := .Values.collector.caSecret -}}
-- name: relay
-  image: {{ include "distributed-logger.image" . }}
-  imagePullPolicy: {{ .Values.image.pullPolicy }}
-  command: [node, --optimize-for-size, dist/relay/main.js]
-  args: ["4319", {{ quote .Values.collector.endpoint }}{{ if $ca.name }}, /secrets/endpoint-ca/{{ $ca.key }}{{ end }}]
-  resources:
-    {{- toYaml .Values.collector.resources | nindent 4 }}
-  securityContext:
-    {{- /* Without the relay's own user, it would be root in a node's collector pod. */}}
-    {{- merge (.Values.containerSecurityContext | default dict | deepCopy) (pick (.Values.podSecurityContext | default dict) "runAsUser") | toYaml | nindent 4 }}
-  {{- if $ca.name }}
-  volumeMounts:
-    {{- include "distributed-logger.secretMount" "endpoint-ca" | nindent 4 }}
-  {{- end }}
-{{- end -}}
-
 {{- define "distributed-logger.egressToEndpoint" -}}
-{{- $url := urlParse .Values.collector.endpoint -}}
+{{- $url := urlParse (.Values.collector.proxy | default .Values.collector.endpoint) -}}
 - ports:
     - port: {{ regexFind ":[0-9]+$" $url.host | trimPrefix ":" | default (eq $url.scheme "https" | ternary "443" "80") }}
 {{- end -}}
@@ -72,4 +45,5 @@ Check that they are ready. If they cannot send, their log shows the reason, and 
 Read the logs with the kubeconfig context of the central cluster:
 
   dlog logs --all-namespaces --from-cluster {{ .Values.collector.clusterName }}
+{{- include "distributed-logger.collectorChoiceNotes" . }}
 {{- end -}}

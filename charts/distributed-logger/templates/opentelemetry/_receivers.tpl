@@ -1,15 +1,3 @@
-{{/* The patterns of the namespaces that one topic includes and excludes, as JSON. Takes (list $ "topic"). */}}
-{{- define "distributed-logger.collectorNamespaces" -}}
-{{- $collector := (first .).Values.collector -}}
-{{- $isMain := eq (last .) $collector.topic -}}
-{{- $included := $isMain | ternary ($collector.includeNamespaces | default (list "*")) list -}}
-{{- $excluded := $collector.excludeNamespaces | default list -}}
-{{- range $namespace, $topic := $collector.namespaceTopics -}}
-{{- if eq $topic (last $) }}{{ $included = append $included $namespace }}{{ else if $isMain }}{{ $excluded = append $excluded $namespace }}{{ end -}}
-{{- end -}}
-{{- dict "included" $included "excluded" $excluded | toJson -}}
-{{- end -}}
-
 {{/*
 The files of one topic. The kubelet names them /var/log/pods/NAMESPACE_POD_UID/CONTAINER/RESTARTS.log, and appends .YYYYMMDD-HHMMSS and
 later .gz when it rotates them. Rotated files are read too, because the collector may have been down. Takes (list $ "topic").
