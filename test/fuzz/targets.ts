@@ -5,6 +5,7 @@ import { consul } from './targets/answers/consul.ts';
 import { page } from './targets/answers/page.ts';
 import { watch } from './targets/answers/watch.ts';
 import { cli } from './targets/cli.ts';
+import { joining, masking, patterns } from './targets/collector-text.ts';
 import { config } from './targets/config.ts';
 import { fetchParts } from './targets/fetch-parts.ts';
 import { files } from './targets/files/files.ts';
@@ -42,6 +43,9 @@ export const TARGETS: readonly AnyTarget[] = [
   logql,
   search,
   sieve,
+  joining,
+  masking,
+  patterns,
   fields,
   shapes,
   settings,

@@ -1,0 +1,205 @@
+// Replaces all matches of an RE2 expression in linear time. re2js compiles the expression, but its own search is too slow for every line,
+// and forgets at each match what it has read ahead, which makes a loop over the matches quadratic. This search backtracks, and remembers
+// for the whole text at which positions each branch has been tried.
+import { RE2JS } from 're2js';
+import { ASCII, type Instruction, OP, type Program } from '../search/program.ts';
+
+const CAPTURE = 3;
+const AT = { lineStart: 1, lineEnd: 2, start: 4, end: 8, wordEdge: 16, noWordEdge: 32 } as const;
+const LINE_FEED = 0x0a;
+/** For each of the two arrays below. */
+const WORDS_MAX = 2 * 1024 * 1024;
+const WORDS_KEPT = 16 * 1024;
+
+/** A bit for each branch at each position from `origin` on. All bits are 0 between two searches. */
+let tried: Int32Array = new Int32Array(WORDS_KEPT);
+/** Pairs of an instruction and a position to try next, or of a group's edge, as a negative number, and its former position. */
+let stack: Int32Array = new Int32Array(WORDS_KEPT);
+
+/** The searches in a text have taken too much time or memory. */
+export class TooCostly extends Error {}
+
+/** The instructions that all searches in one text may still run. */
+export interface Budget {
+  steps: number;
+}
+
+function grown(words: Int32Array, length: number): Int32Array {
+  if (length > WORDS_MAX) throw new TooCostly();
+  const larger = new Int32Array(Math.min(WORDS_MAX, 2 * length));
+  larger.set(words);
+  return larger;
+}
+
+const isWordCode = (code: number): boolean =>
+  (code >= 0x30 && code <= 0x39) || code === 0x5f || ((code | 0x20) >= 0x61 && (code | 0x20) <= 0x7a);
+
+function anchorsAt(text: string, at: number): number {
+  const before = at > 0 ? text.charCodeAt(at - 1) : -1;
+  const after = at < text.length ? text.charCodeAt(at) : -1;
+  let anchors: number = isWordCode(before) === isWordCode(after) ? AT.noWordEdge : AT.wordEdge;
+  if (before < 0) anchors |= AT.start | AT.lineStart;
+  if (before === LINE_FEED) anchors |= AT.lineStart;
+  if (after < 0) anchors |= AT.end | AT.lineEnd;
+  if (after === LINE_FEED) anchors |= AT.lineEnd;
+  return anchors;
+}
+
+/** The characters that an instruction takes. */
+interface Characters {
+  readonly ascii: Uint8Array;
+  readonly instruction: Instruction;
+}
+
+/** Thousands of instructions share a few hundred of these. */
+const knownCharacters = new Map<string, Characters>();
+
+function charactersOf(instruction: Instruction): Characters {
+  const key = `${instruction.arg} ${instruction.runes.join()}`;
+  let known = knownCharacters.get(key);
+  if (known === undefined) {
+    const ascii = Uint8Array.from({ length: ASCII }, (_, code) => Number(instruction.matchRune(code)));
+    known = { ascii, instruction };
+    knownCharacters.set(key, known);
+  }
+  return known;
+}
+
+/** The ASCII characters at which a match can begin. */
+function firstCodesOf({ inst, start }: Program): Uint8Array {
+  const codes = new Uint8Array(ASCII);
+  const reached = new Set([start]);
+  for (const at of reached) {
+    const instruction = inst[at] as Instruction;
+    const { op, out, arg } = instruction;
+    if (op === OP.match) codes.fill(1);
+    else if (op >= OP.rune)
+      for (const [code, takes] of charactersOf(instruction).ascii.entries()) codes[code] ||= takes;
+    else if (op !== OP.fail) reached.add(out);
+    if (op <= OP.altMatch) reached.add(arg);
+  }
+  return codes;
+}
+
+/** Returns the replacement of a match. A group that took no part in it is empty. */
+export type Replacer = (group: (index: 0 | 1 | 2) => string) => string;
+
+export class Pattern {
+  /** Four numbers for each instruction: its operation, the next instruction, its argument, and for a branch its bit in `tried`. */
+  readonly #code: Int32Array;
+  readonly #characters: readonly (Characters | null)[];
+  readonly #start: number;
+  readonly #firstCodes: Uint8Array;
+  readonly #wordsPerPosition: number;
+  /** The start and the end of the match and of two groups. */
+  readonly #edges = new Int32Array(6);
+  #origin = 0;
+  /** The last position that has bits in `tried`. */
+  #furthest = -1;
+
+  /** Throws the syntax errors of re2js. */
+  constructor(source: string) {
+    const program: Program = RE2JS.compile(source).re2().prog;
+    let branches = 0;
+    this.#code = Int32Array.from(
+      program.inst.flatMap(({ op, out, arg }) => [op, out, arg, op <= OP.altMatch ? branches++ : 0]),
+    );
+    this.#characters = program.inst.map((one) => (one.op >= OP.rune ? charactersOf(one) : null));
+    this.#start = program.start;
+    this.#firstCodes = firstCodesOf(program);
+    this.#wordsPerPosition = Math.ceil(branches / 32);
+  }
+
+  /** Has the results of Go's Regexp.ReplaceAllString. Throws TooCostly. */
+  replaceAll(text: string, replacer: Replacer, budget: Budget): string {
+    const edges = this.#edges;
+    const firstCodes = this.#firstCodes;
+    const group = (index: number): string => text.slice(edges[2 * index], edges[2 * index + 1]);
+    let result = '';
+    let lastEnd = -1;
+    try {
+      for (let at = 0; at <= text.length; ) {
+        while (at < text.length && text.charCodeAt(at) < ASCII && firstCodes[text.charCodeAt(at)] === 0)
+          at += 1;
+        const end = this.#matchAt(text, at, budget);
+        // An empty match right after another does not count.
+        if (end > lastEnd) {
+          edges[0] = at;
+          edges[1] = end;
+          result += text.slice(Math.max(0, lastEnd), at) + replacer(group);
+          lastEnd = end;
+        }
+        if (end >= 0) edges.fill(0);
+        at = end > at ? end : at + ((text.codePointAt(at) ?? 0) > 0xffff ? 2 : 1);
+      }
+    } catch (error) {
+      edges.fill(0);
+      throw error;
+    } finally {
+      if (tried.length > WORDS_KEPT) tried = new Int32Array(WORDS_KEPT);
+      if (stack.length > WORDS_KEPT) stack = new Int32Array(WORDS_KEPT);
+      this.#forget(0);
+    }
+    return lastEnd < 0 ? text : result + text.slice(lastEnd);
+  }
+
+  #forget(origin: number): void {
+    const words = Math.min(tried.length, (this.#furthest - this.#origin + 1) * this.#wordsPerPosition);
+    for (let word = 0; word < words; word += 1) tried[word] = 0;
+    this.#origin = origin;
+    this.#furthest = origin - 1;
+  }
+
+  /** The end of the preferred match that begins at a position, or -1. */
+  #matchAt(text: string, from: number, budget: Budget): number {
+    if (from > this.#furthest) this.#forget(from);
+    const code = this.#code;
+    const edges = this.#edges;
+    const width = this.#wordsPerPosition;
+    let next = this.#start;
+    let at = from;
+    let depth = 0;
+    for (;;) {
+      budget.steps -= 1;
+      if (budget.steps < 0) throw new TooCostly();
+      if (depth + 2 > stack.length) stack = grown(stack, depth + 2);
+      const current = next;
+      const op = code[4 * current] as number;
+      const arg = code[4 * current + 2] as number;
+      next = code[4 * current + 1] as number;
+      if (op >= OP.rune) {
+        const { ascii, instruction } = this.#characters[current] as Characters;
+        const rune = at < text.length ? (text.codePointAt(at) as number) : -1;
+        at += rune > 0xffff ? 2 : 1;
+        if (rune < ASCII ? rune >= 0 && ascii[rune] === 1 : instruction.matchRune(rune)) continue;
+      } else if (op <= OP.altMatch) {
+        const bit = code[4 * current + 3] as number;
+        const word = (at - this.#origin) * width + (bit >> 5);
+        if (word >= tried.length) tried = grown(tried, word + 1);
+        if (((tried[word] as number) & (1 << bit)) === 0) {
+          tried[word] = (tried[word] as number) | (1 << bit);
+          if (at > this.#furthest) this.#furthest = at;
+          stack[depth++] = arg;
+          stack[depth++] = at;
+          continue;
+        }
+      } else if (op === OP.match) {
+        // The branches that led here have not failed, and the next match may begin at this position.
+        tried.fill(0, (at - this.#origin) * width, (at - this.#origin + 1) * width);
+        return at;
+      } else if (op === CAPTURE && arg < edges.length) {
+        stack[depth++] = -arg;
+        stack[depth++] = edges[arg] as number;
+        edges[arg] = at;
+        continue;
+      } else if (op === OP.anchor ? (arg & ~anchorsAt(text, at)) === 0 : op !== OP.fail) continue;
+      // This way has failed, so go back to the last branch.
+      do {
+        if (depth === 0) return -1;
+        at = stack[--depth] as number;
+        next = stack[--depth] as number;
+        if (next < 0) edges[-next] = at;
+      } while (next < 0);
+    }
+  }
+}
