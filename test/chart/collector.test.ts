@@ -49,7 +49,7 @@ describe('the collector in the chart', () => {
   });
 
   it('knows the same names of levels as the loggers', async () => {
-    const template = await readFile(`${chartDirectory}/templates/collector/_indented.tpl`, 'utf8');
+    const template = await readFile(`${chartDirectory}/templates/opentelemetry/_indented.tpl`, 'utf8');
     const listed = (list: string) => new RegExp(`\\$${list} := "(.+)"`).exec(template)[1].split('|');
     const known = (...levels: string[]) =>
       [...LEVEL_NAMES].flatMap(([name, level]) => (levels.includes(level) ? name.toUpperCase() : []));

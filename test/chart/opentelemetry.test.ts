@@ -1,17 +1,28 @@
 // The templates of the OpenTelemetry Collector are frozen: they must render what the chart 0.10.0 does, apart from the fixes listed here.
 // The tests that run the Collector are in the release tier, so run `npm run test:shippers` before you add a fix.
 import assert from 'node:assert/strict';
-import { readFile } from 'node:fs/promises';
-import { test } from 'node:test';
+import { hash } from 'node:crypto';
+import { cp, mkdtemp, readFile, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { after, test } from 'node:test';
 import { parse } from 'yaml';
 import { release } from '../support/releases.ts';
 import { chartDirectory, manifests, renderText } from '../support/tools.ts';
 import { merged, type Values } from '../support/values.ts';
 
-/** Each is a text in the rendering of 0.10.0, and what replaces it. */
-const FIXES: readonly (readonly [string | RegExp, string])[] = [];
+/** The templates that were fixed since, each with the start of its SHA-256. */
+const FIXED = {
+  // An indented error no longer joins the info record before it.
+  '_indented.tpl': '171a225379353e17',
+};
 
-const { chart } = await release('ba114533');
+const chart = await mkdtemp(join(tmpdir(), 'distributed-logger-chart-'));
+after(() => rm(chart, { recursive: true }));
+await cp((await release('ba114533')).chart, chart, { recursive: true });
+for (const name of Object.keys(FIXED))
+  await cp(`${chartDirectory}/templates/opentelemetry/${name}`, `${chart}/templates/collector/${name}`);
+
 const valuesIn = async (file: string) => parse(await readFile(`${chart}/${file}`, 'utf8'));
 const { version } = parse(await readFile(`${chartDirectory}/Chart.yaml`, 'utf8'));
 
@@ -60,9 +71,15 @@ const collectorObjects = (text: string) =>
 
 for (const [name, values] of Object.entries(CASES))
   test(`the OpenTelemetry Collector has the objects of 0.10.0 with ${name}`, async () => {
-    let before = (await renderText({ chart, values })).replaceAll('0.10.0', version);
-    for (const [wrong, right] of FIXES) before = before.replaceAll(wrong, right);
+    const before = (await renderText({ chart, values })).replaceAll('0.10.0', version);
     const today = collectorObjects(await renderText({ values }));
     assert.ok(today.some(({ kind }) => kind === 'DaemonSet'));
     assert.deepEqual(today, collectorObjects(before));
   });
+
+test('the fixed templates have not changed again', async () => {
+  for (const [name, expected] of Object.entries(FIXED)) {
+    const text = await readFile(`${chartDirectory}/templates/opentelemetry/${name}`);
+    assert.equal(hash('sha256', text).slice(0, expected.length), expected, name);
+  }
+});
