@@ -25,6 +25,7 @@ const { metafile } = await build({
     'src/secrets/main.ts',
     'src/events/main.ts',
     'src/relay/main.ts',
+    'src/collector/main.ts',
     'src/cli/main.ts',
     'src/stack/main.ts',
     'src/peers/heartbeat-thread.ts',

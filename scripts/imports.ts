@@ -12,7 +12,7 @@ export const LAYERS: readonly Readonly<Record<string, readonly string[]>>[] = [
   { logger: [], producer: [], secrets: [], events: [], relay: [], collector: [] },
   { shipping: ['*'] },
   { api: ['index.ts'], kafka: ['index.ts', 'client.ts', 'forwarder.ts'], export: ['index.ts'] },
-  { search: ['index.ts', 'entries.ts', 'fields/levels.ts', 'program.ts'] },
+  { search: ['index.ts', 'entries.ts', 'expression.ts', 'fields/levels.ts', 'program.ts'] },
   { service: ['index.ts'] },
   { leadership: ['index.ts'], cleaner: ['index.ts'] },
   {

@@ -10,6 +10,8 @@ const JOBS: Readonly<Record<string, string>> = {
   secrets: "the chart's Job that generates Secrets",
   events: 'the program that watches Kubernetes Events and pod states',
   relay: "the program that passes a remote cluster's requests to the central install",
+  collector: 'the [built-in collector](pod-lines.md), which reads the log files of a node',
+  shipping: 'masks, OTLP and the sending of requests, for `collector` and `events`',
   api: 'the HTTP API, including OTLP and the Loki API',
   kafka: 'the Kafka protocol',
   export: 'the export to a Parquet table',

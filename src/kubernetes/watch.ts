@@ -23,9 +23,10 @@ export async function* paged<T>(get: (parameters: object) => Promise<Page<T>>, f
   }
 }
 
-export function pagesOf<T>(api: ApiClient, resource: string, labelSelector: string, first = {}) {
+export function pagesOf<T>(api: ApiClient, resource: string, labelSelector: string, first = {}, fields = {}) {
   return paged<T>((parameters) => {
-    const path = `/api/v1/${resource}?${new URLSearchParams({ ...parameters, labelSelector, limit: '100' })}`;
+    const query = new URLSearchParams({ ...parameters, ...fields, labelSelector, limit: '100' });
+    const path = `/api/v1/${resource}?${query}`;
     return api.send('list', path, null, signal);
   }, first);
 }
@@ -33,29 +34,33 @@ export function pagesOf<T>(api: ApiClient, resource: string, labelSelector: stri
 /**
  * Yields the objects as they were at the resourceVersion `saved`, and then each change. If Kubernetes has forgotten that history, it
  * yields the present objects. Each batch has the position from which to continue after it, which is empty in the middle of a list.
- * The pages of one list have its number.
+ * The pages of one list have its number. `fieldSelector` is for a few objects among many, such as the pods of one node.
  */
 export async function* changesOf<T extends KubernetesObject>(
   api: ApiClient,
   resource: string,
   saved: string | undefined,
   onError: (error: unknown) => void,
+  fieldSelector = '',
 ): AsyncGenerator<[changes: Change<T>[], position: string, list?: number]> {
   let lists = 0;
   let position = saved ?? '';
-  let list: object | null = saved ? { resourceVersion: saved, resourceVersionMatch: 'Exact' } : {};
+  const fields = fieldSelector ? { fieldSelector } : {};
+  // The API server's cache has an index by node, but it serves only version 0 before Kubernetes 1.31. etcd would read all pods.
+  const present = fieldSelector ? { resourceVersion: '0' } : {};
+  let list: object | null = saved ? { resourceVersion: saved, resourceVersionMatch: 'Exact' } : present;
   const versionOf = (object: T): string => object.metadata?.resourceVersion ?? '';
   const typeOf = (object: T): string => (BigInt(versionOf(object)) > BigInt(position) ? 'MODIFIED' : 'OLD');
   for (;;)
     try {
       if (list) lists += 1;
-      for await (const { items, metadata } of list ? pagesOf<T>(api, resource, '', list) : []) {
+      for await (const { items, metadata } of list ? pagesOf<T>(api, resource, '', list, fields) : []) {
         const changes = items.map((object) => ({ type: typeOf(object), object }));
         if (!metadata.continue) position = metadata.resourceVersion ?? '';
         yield [changes, metadata.continue ? '' : position, lists];
       }
       list = null;
-      const path = `/api/v1/${resource}?${WATCH}&resourceVersion=${position}`;
+      const path = `/api/v1/${resource}?${WATCH}&${new URLSearchParams({ resourceVersion: position, ...fields })}`;
       let [decoder, rest] = [new TextDecoder(), ''];
       for await (const chunk of await api.send<AsyncIterable<Buffer>>('list', path, null, signal, {
         isStream: true,
@@ -68,7 +73,7 @@ export async function* changesOf<T extends KubernetesObject>(
         yield [changes.filter(({ type }) => type !== 'BOOKMARK'), position];
       }
     } catch (error) {
-      if (error instanceof ApiServerError && UNKNOWN_VERSION.includes(error.status)) list = {};
+      if (error instanceof ApiServerError && UNKNOWN_VERSION.includes(error.status)) list = present;
       onError(error);
       await sleep(RETRY_MS);
     }

@@ -4,7 +4,7 @@
 
 import { type ProducerStamp, topicOf } from '../batch/index.ts';
 import { LoggerError } from '../errors.ts';
-import type { DirectoryLock } from './disk/disk.ts';
+import type { DirectoryLock } from '../lib/directory-lock.ts';
 import type { DiskSpace, Use } from './disk/disk-space.ts';
 import type { DurableStateFile } from './disk/state-file.ts';
 import type { Fatal } from './failures.ts';

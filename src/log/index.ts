@@ -6,7 +6,8 @@
 //   - tables/: producers, topics, groups and packs, which follow from the batches;
 //   - format/: the format level, and the commands and settings that each level knows;
 //   - disk/: the file system as an interface, file names and free space.
-export type { DirectoryLock, Disk, DiskFile, OpenMode } from './disk/disk.ts';
+export type { DirectoryLock } from '../lib/directory-lock.ts';
+export type { Disk, DiskFile, OpenMode } from './disk/disk.ts';
 export { isSetAside, LOG_DIRECTORY, QUARANTINE_PREFIX, RESTORE_FILE, STATE_FILE } from './disk/files.ts';
 export { NodeDisk } from './disk/node-disk.ts';
 export type { DurableLog } from './durable-log.ts';

@@ -79,4 +79,6 @@ export function matchesAny(patterns: readonly string[], name: string): boolean {
 
 /** Undefined if the namespace is not collected. */
 export const topicOf = ({ topics }: Pick<Settings, 'topics'>, namespace: string): TopicSettings | undefined =>
-  topics.find(({ included, excluded }) => matchesAny(included, namespace) && !matchesAny(excluded, namespace));
+  topics.find(
+    ({ included, excluded }) => matchesAny(included, namespace) && !matchesAny(excluded, namespace),
+  );

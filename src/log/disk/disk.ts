@@ -15,7 +15,7 @@
 // starting process rewrites everything it relies on before it syncs: the same bytes, a change of size, a change of
 // names.
 
-import { messageOf } from '../../errors.ts';
+import type { DirectoryLock } from '../../lib/directory-lock.ts';
 
 export interface FileRange {
   readonly position: number;
@@ -50,11 +50,6 @@ export interface DiskFile {
 /** `read` and `write` need an existing file. `create` makes an empty file, or empties an existing one. */
 export type OpenMode = 'read' | 'write' | 'create';
 
-/** Held until released or until the process ends for any reason. */
-export interface DirectoryLock {
-  release(): Promise<void>;
-}
-
 /**
  * Paths are joined with `/`. Calls reject with an Error that has Node's `code`. The log handles ENOENT (no such file),
  * ENOSPC and EDQUOT (disk full) and EIO of a read; every other error ends the log.
@@ -77,28 +72,6 @@ export interface Disk {
   freeBytes(directory: string): Promise<number>;
   /** Locks an existing directory against every other process. Rejects with DirectoryLockedError. */
   lock(directory: string): Promise<DirectoryLock>;
-}
-
-/** Another process, or another log in this process, uses the directory. */
-export class DirectoryLockedError extends Error {
-  override readonly name = 'DirectoryLockedError';
-
-  /** `holder` is such as "pid 123 on host", if known. */
-  constructor(directory: string, holder: string | null) {
-    super(
-      `${directory} is in use by ${holder ?? 'another process'}: each logger needs a directory of its own`,
-    );
-  }
-}
-
-/** This user cannot lock the directory, so a second process could use it at the same time. */
-export class DirectoryUnusableError extends Error {
-  override readonly name = 'DirectoryUnusableError';
-
-  constructor(path: string, cause: unknown) {
-    const uid = process.getuid?.() ?? 'unknown';
-    super(`uid ${uid} cannot lock ${path}, which it must be able to write: ${messageOf(cause)}`, { cause });
-  }
 }
 
 const hasCode = (error: unknown, codes: readonly string[]): boolean =>

@@ -1,33 +1,11 @@
 // The real disk: implements the interface of disk.ts with Node's file system.
 
 import { fdatasync, read, readSync, writevSync } from 'node:fs';
-import {
-  type FileHandle,
-  mkdir,
-  open,
-  readdir,
-  readFile,
-  rename,
-  rm,
-  statfs,
-  symlink,
-  writeFile,
-} from 'node:fs/promises';
-import { hostname } from 'node:os';
+import { type FileHandle, mkdir, open, readdir, rename, rm, statfs, symlink } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
-import { DatabaseSync } from 'node:sqlite';
+import { type DirectoryLock, lockDirectory } from '../../lib/directory-lock.ts';
 import { loopShare } from '../../lib/loop-share.ts';
-import {
-  type DirectoryLock,
-  DirectoryLockedError,
-  DirectoryUnusableError,
-  type Disk,
-  type DiskFile,
-  type FileRange,
-  isMissing,
-  isNoSpace,
-  type OpenMode,
-} from './disk.ts';
+import { type Disk, type DiskFile, type FileRange, isMissing, isNoSpace, type OpenMode } from './disk.ts';
 import { RecentWrites } from './recent-writes.ts';
 
 const FLAGS = { read: 'r', write: 'r+', create: 'w+' } as const satisfies Record<OpenMode, string>;
@@ -214,51 +192,4 @@ export class NodeDisk implements Disk {
   lock(directory: string): Promise<DirectoryLock> {
     return lockDirectory(directory);
   }
-}
-
-// The lock of a data directory, which only one process may use. The lock must disappear with its holder, even after a
-// crash, and must work between containers that share a volume, where process ids mean nothing. So it has to be a kernel
-// lock. Node has no flock, but it includes SQLite, which takes fcntl locks on its file. The database stays empty; only
-// its lock is used. A second file names the holder, for people only.
-//
-// SQLite opens a file that it may not write read-only, and BEGIN EXCLUSIVE then excludes nobody. Only a write reveals
-// that. It stays in memory, because it is never committed.
-
-const LOCK_FILE = 'lock';
-const HOLDER_FILE = 'lock-holder';
-const SQLITE_BUSY = 5;
-
-const isBusy = (error: unknown): boolean =>
-  error instanceof Error && 'errcode' in error && error.errcode === SQLITE_BUSY;
-
-/**
- * Locks an existing directory. Rejects with DirectoryLockedError if any process, including this one, holds the lock,
- * and with DirectoryUnusableError if the directory cannot be locked.
- */
-export async function lockDirectory(directory: string): Promise<DirectoryLock> {
-  const file = `${directory}/${LOCK_FILE}`;
-  let database: DatabaseSync | null = null;
-  try {
-    database = new DatabaseSync(file, { timeout: 0 });
-    // No journal file: an empty database has nothing to roll back.
-    database.exec('PRAGMA journal_mode=MEMORY; BEGIN EXCLUSIVE; PRAGMA user_version=1');
-  } catch (error) {
-    database?.close();
-    if (isBusy(error)) throw new DirectoryLockedError(directory, await holderOf(directory));
-    throw new DirectoryUnusableError(file, error);
-  }
-  const held = database;
-  // Ignore failures to write the name: a full disk must not prevent a logger from starting.
-  await writeFile(`${directory}/${HOLDER_FILE}`, `pid ${process.pid} on ${hostname()}\n`).catch(() => {});
-  return {
-    async release() {
-      held.close();
-    },
-  };
-}
-
-/** Null if the name cannot be read: the disk was full, or the holder has not written it yet. */
-async function holderOf(directory: string): Promise<string | null> {
-  const text = await readFile(`${directory}/${HOLDER_FILE}`, 'utf8').catch(() => '');
-  return text.trim() || null;
 }

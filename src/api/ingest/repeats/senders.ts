@@ -13,7 +13,7 @@ const MiB = 1024 * 1024;
 const COMPARED_BODY_MAX_BYTES = 3 * MiB;
 /** Estimates of memory. */
 const REQUEST_BYTES = 200;
-const SENDER_BYTES = 250;
+const SENDER_BYTES = 330;
 const INDEX_BYTES = 8;
 /**
  * Receipts are read for this many requests of a sender after a takeover or a failure. Reading them always would, in billions of batches,
@@ -27,6 +27,8 @@ interface Sender {
   /** A short form of the name. */
   readonly key: string;
   doubtfulRequests: number;
+  /** Of its latest stored request. `requests` forgets that if the retry comes after a long pause. */
+  lastDigest: string;
   /** Settles when its requests so far have ended. */
   turn: Promise<void>;
 }
@@ -69,7 +71,7 @@ export class Senders {
     let attempt: Attempt | undefined;
     try {
       await before;
-      if (requests.get(request)) return null;
+      if (requests.get(request) || digest === sender.lastDigest) return null;
       attempt = new Attempt({
         id: { sender: sender.id, hash: Number.parseInt(digest.slice(0, 8), 16) % SEQUENCE_MODULUS },
         epoch,
@@ -83,6 +85,7 @@ export class Senders {
       const result = await store(attempt);
       for (const [run, overlap] of attempt.overlaps) overlaps.set(sender.key + run, overlap);
       requests.set(request, true);
+      sender.lastDigest = digest;
       if (offered.get(request)) offered.set(request, []);
       sender.doubtfulRequests = Math.max(0, sender.doubtfulRequests - 1);
       return result;
@@ -106,5 +109,5 @@ export class Senders {
 function newSender(name: string): Sender {
   const key = hash('sha256', name).slice(0, 32);
   const id = BigInt(`0x${key.slice(0, 16)}`) >> 1n;
-  return { name, id, key, doubtfulRequests: DOUBTFUL_REQUESTS, turn: Promise.resolve() };
+  return { name, id, key, doubtfulRequests: DOUBTFUL_REQUESTS, lastDigest: '', turn: Promise.resolve() };
 }

@@ -183,7 +183,7 @@ test('a directory is not locked if this user may not write its lock file, becaus
   await writeFile(`${root}/lock`, '');
   await chmod(root, 0o777);
   await chmod(`${root}/lock`, 0o444);
-  const module = new URL('../../../../src/log/disk/node-disk.ts', import.meta.url).href;
+  const module = new URL('../../../../src/lib/directory-lock.ts', import.meta.url).href;
   // Root can write everything, so the child process changes its user first.
   const script = `
     import { lockDirectory } from ${JSON.stringify(module)};

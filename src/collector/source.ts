@@ -1,0 +1,138 @@
+// Decides which lines of one container are collected, and makes them the entries of a request: filtered, masked, and with their pod.
+import { type Entry, encodeAttribute, encodeResource, piecesOf } from '../shipping/otlp.ts';
+import { noticeOf } from '../shipping/rejections.ts';
+import { matchesAny, type Settings } from '../shipping/settings.ts';
+import type { Listener } from './container.ts';
+import { STDERR, STDOUT, type Stream } from './format.ts';
+import type { Line, Time } from './line.ts';
+import { OPT_OUT, type PodAttributes } from './pods.ts';
+import type { Loss } from './rotations.ts';
+
+/** What the path NAMESPACE_POD_UID/CONTAINER/RESTARTS.log says. */
+export interface Names {
+  readonly directory: string;
+  readonly namespace: string;
+  readonly pod: string;
+  readonly uid: string;
+  readonly container: string;
+  readonly restarts: string;
+}
+
+/** Null for a path that the kubelet does not write. */
+export function namesOf(key: string): Names | null {
+  const match = /^(([^_/]+)_([^_/]+)_([^_/]+))\/([^/]+)\/(\d+)\.log$/.exec(key);
+  if (match === null) return null;
+  const [, directory = '', namespace = '', pod = '', uid = '', container = '', restarts = ''] = match;
+  return { directory, namespace, pod, uid, container, restarts };
+}
+
+export interface Rules {
+  readonly settings: Settings;
+  /** Those of the collector itself. */
+  readonly nodeName: string;
+  readonly podName: string;
+  readonly isExcluded: (text: string) => boolean;
+  readonly mask: (text: string) => string;
+  readonly onLoss: (names: Names, loss: Loss) => void;
+}
+
+const STREAMS = [
+  [encodeAttribute('log.iostream', 'stdout')],
+  [encodeAttribute('log.iostream', 'stderr')],
+] as const;
+/** The loggers do not store its records. */
+const HEARTBEAT_RESOURCE = encodeResource({ 'dlog.heartbeat': 'true' });
+/** main.ts prints it, so it takes the path of any line: runtime, file, queue, network and token. */
+const HEARTBEAT = /^\{"level":30,"time":\d+,"id":"collector","event":"heartbeat"/;
+/** The heartbeats and pauses of an OpenTelemetry Collector, of another release or from before a switch. */
+const COLLECTOR_NOISE = /file_log\/heartbeat:print|filter\/pause-for-rotation/;
+/** The leader prints what it stores, so collecting those lines would never end. */
+const PRINTED_RECORD =
+  /^\{"level":30,"time":\d+,"id":"[^"]*",("event":"not-printed",|("topic":"[^"]*",)?("partition":\d+,)?"offset":\d+,"epoch":\d+,("base64":|"msg":"Received ))/;
+/** A logger stores such a line itself. */
+const STORED_AUDIT = /^\{"level":30,"time":\d+,"id":"[^"]*","event":"audit",.*,"storedIn":"/s;
+
+export const isOwn = ({ namespace, pod, container }: Names, { settings, podName }: Rules): boolean =>
+  container === 'collector' && pod === podName && namespace === settings.namespace;
+
+export class Source implements Listener {
+  readonly names: Names;
+  readonly #rules: Rules;
+  readonly #add: (entry: Entry) => void;
+  readonly #isSelected: boolean;
+  readonly #isOwnLogger: boolean;
+  #pod: PodAttributes | null = null;
+  #resource: Uint8Array = new Uint8Array();
+
+  /** The collector reads its own container for the heartbeats even if that is not selected. */
+  constructor(names: Names, isSelected: boolean, rules: Rules, add: (entry: Entry) => void) {
+    const { loggers } = rules.settings;
+    this.names = names;
+    this.#rules = rules;
+    this.#add = add;
+    this.#isSelected = isSelected;
+    this.#isOwnLogger =
+      names.namespace === loggers.namespace && names.pod.replace(/-\d+$/, '') === loggers.name;
+  }
+
+  /** No line may be read before this, because the pod may have opted out. */
+  get isIdentified(): boolean {
+    return this.#pod !== null;
+  }
+
+  get isCollected(): boolean {
+    return this.#isSelected && this.#pod?.[OPT_OUT] !== 'false';
+  }
+
+  get joins(): boolean {
+    const { multiline, multilineExcludePods } = this.#rules.settings;
+    return multiline && !matchesAny(multilineExcludePods, `${this.names.namespace}/${this.names.pod}`);
+  }
+
+  identify(pod: PodAttributes): void {
+    if (pod === this.#pod) return;
+    this.#pod = pod;
+    this.#resource = encodeResource({
+      'k8s.node.name': this.#rules.nodeName,
+      'k8s.cluster.name': this.#rules.settings.clusterName || undefined,
+      'k8s.namespace.name': this.names.namespace,
+      'k8s.pod.name': this.names.pod,
+      'k8s.pod.uid': this.names.uid,
+      'k8s.container.name': this.names.container,
+      'k8s.container.restart_count': this.names.restarts,
+      ...pod,
+    });
+  }
+
+  keeps(stream: Stream, text: string): boolean {
+    const { container } = this.names;
+    if (container === 'collector' && HEARTBEAT.test(text)) {
+      if (isOwn(this.names, this.#rules))
+        this.#add({ resource: HEARTBEAT_RESOURCE, attributes: [], seconds: 0, nanos: 0, text: '' });
+      return false;
+    }
+    if (!this.isCollected) return false;
+    if (container === 'collector') return !COLLECTOR_NOISE.test(text);
+    if (container !== 'logger') return true;
+    if (PRINTED_RECORD.test(text)) return false;
+    // A logger writes only JSON to stdout, so anything else is a later piece of a long printed record.
+    return (
+      !this.#isOwnLogger || stream !== STDOUT || (text.startsWith('{"level":') && !STORED_AUDIT.test(text))
+    );
+  }
+
+  onRecord(stream: Stream, record: Line): void {
+    if (!this.isCollected || this.#rules.isExcluded(record.text)) return;
+    for (const text of piecesOf(this.#rules.mask(record.text))) this.#addText(stream, record, text);
+  }
+
+  onLoss(loss: Loss, time: Time): void {
+    if (!this.isCollected) return;
+    this.#rules.onLoss(this.names, loss);
+    this.#addText(STDERR, time, noticeOf(loss.message, loss.bytes));
+  }
+
+  #addText(stream: Stream, { seconds, nanos }: Time, text: string): void {
+    this.#add({ resource: this.#resource, attributes: STREAMS[stream], seconds, nanos, text });
+  }
+}
