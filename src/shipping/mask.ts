@@ -13,6 +13,7 @@ import { ConfigError } from '../lib/settings.ts';
 import { type Budget, Pattern, type Replacer } from './pattern.ts';
 import {
   FOLDER_IN_LIST,
+  HARMLESS_NAMES,
   HARMLESS_PLACES,
   HARMLESS_VALUES,
   type Keyed,
@@ -87,7 +88,8 @@ const ASSIGNED = raw`${MARK}(?:[fpt]${LINK}|p(?: +|\()|c)[\[bN]?`;
 const WORD = raw`(?:>*[^\s"'\\>\x1b${MARK}]|\\[^"\n])(?:[^\s"\\\x1b${MARK}]|${MARK}[a-z]|\\[^"\n]|\\?"\w)*`;
 const IN_STRING = raw`(?:[^"\\]|\\.)*`;
 const HAS_MARK = new RegExp(MARK);
-const HAS_VALUE = new RegExp(`${MARK}[fptc]`);
+/** A mark, unless it ends the name of a member of JSON. */
+const HAS_VALUE = new RegExp(raw`${MARK}c|${MARK}[fpt](?!\n":)`);
 
 /** Masks what has a known shape, and marks the names. */
 function findingRules(presets: readonly Preset[], fields: readonly string[]): Rule[] {
@@ -120,13 +122,14 @@ const PRESET_RULES: readonly Rule[] = [
     return rule(key, raw`(${name})${MARK}[${kinds}]((?:${LINK}| +|>)?\[?(?:${whole}))`, between(''));
   }),
   ...HARMLESS_PLACES.map((source) => markRule(expanded(source), between(''))),
+  ...HARMLESS_NAMES.map(([key, source]) => rule(key, expanded(source), between(''))),
   rule(/PWD/, FOLDER_IN_LIST, (group) => `${group(1)}${group(2)}${MARK}c`),
 ];
 
 const MEMBER_RULES: readonly Rule[] = [
   // An option of a command, also in a list, and the first of a tuple.
   rule(
-    new RegExp(raw`${MARK}[fpt][ "'\\]`),
+    new RegExp(raw`${MARK}[fpt](?:[ \\]|["'][, ])`),
     raw`((?:^|[\s"'\[])--?[\w.-]*${MARK}[fpt](?: +|\\*["'](?:, ?| ))|\(\\*["'][\w.-]*${MARK}[fpt]\\*["'], ?)(\S)`,
     between(`${MARK}c`),
   ),
@@ -159,13 +162,17 @@ const WORD_RULES: readonly Rule[] = [
     raw`((?i:authorization)(?:${MARK}[ft])+${SIGN}\[?)[A-Za-z][\w-]*(?:${MARK}[a-z])* +${WORD}`,
     hide,
   ),
-  rule(HAS_VALUE, raw`((?:^|[^\w?&;,])[A-Z\d_]+(?:${MARK}[fpt])+${SIGN}\[?|${MARK}c\[?)${WORD}`, hide),
+  rule(
+    /[A-Z\d_]\ufdd0|\ufdd0c/,
+    raw`((?:^|[^\w?&;,])[A-Z\d_]+(?:${MARK}[fpt])+${SIGN}\[?|${MARK}c\[?)${WORD}`,
+    hide,
+  ),
   // Another name may begin a query or a connection string, so its word also ends before a pair such as &grant_type=.
   endWordBefore(NAMED_PAIR),
-  markRule(raw`((?:^|[\s"'({])[\w.-]+(?:${MARK}[fpt])+${SIGN}\[?)${WORD}`, hide),
+  rule(HAS_VALUE, raw`((?:^|[\s"'({])[\w.-]+(?:${MARK}[fpt])+${SIGN}\[?)${WORD}`, hide),
   // Within such a list, it ends before any pair.
   endWordBefore(ANY_PAIR),
-  markRule(raw`(${MARK}[fpt]${TO_VALUE}${SIGN}\[?)${WORD}`, hide),
+  rule(HAS_VALUE, raw`(${MARK}[fpt]${TO_VALUE}${SIGN}\[?)${WORD}`, hide),
 ];
 
 const ANY_MARK = new RegExp(`${MARK}[a-z-]`, 'g');
@@ -192,6 +199,14 @@ function asJson(text: string, budget: Budget): string {
   return isJson(quoted) ? quoted : JSON.stringify({ message: quoted });
 }
 
+/** One expression for each way of matching. V8 skips ahead only if every alternative has several characters. */
+function combined(keys: readonly RegExp[]): RegExp[] {
+  const groups = Map.groupBy(keys, ({ source, flags }) => `${flags} ${source.length > 1}`);
+  return [...groups.values()].map(
+    (group) => new RegExp(group.map(({ source }) => source).join('|'), group[0]?.flags),
+  );
+}
+
 function expressionRule(source: string): Rule {
   try {
     return { ...rule(ALWAYS, source, () => '***'), pattern: new Pattern(source) };
@@ -211,12 +226,12 @@ export function createMask({ presets, fields, expressions }: MaskSettings): (tex
   const finding = findingRules([...new Set(presets)].map(presetOf), fields);
   const own = expressions.map(expressionRule);
   if (finding.length === 0 && own.length === 0) return (text) => text;
-  const anyKey = new RegExp(finding.map(({ key }) => key.source).join('|') || '(?!)', 'i');
+  const keys = combined(finding.map(({ key }) => key));
   const judging = presets.length > 0 ? [...PRESET_RULES, ...MEMBER_RULES] : MEMBER_RULES;
   const ownWithQuote = own.filter(({ source }) => source.includes('"'));
 
   function mask(original: string, budget: Budget): string {
-    let text = anyKey.test(original) ? apply(finding, original, budget) : original;
+    let text = keys.some((key) => key.test(original)) ? apply(finding, original, budget) : original;
     if (text === original && apply(own, original, budget) === original) return original;
     const wasJson = isJson(original);
     const hasMarks = finding.length > 0 && HAS_MARK.test(text);

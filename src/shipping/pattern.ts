@@ -7,14 +7,13 @@ import { ASCII, type Instruction, OP, type Program } from '../search/program.ts'
 const CAPTURE = 3;
 const AT = { lineStart: 1, lineEnd: 2, start: 4, end: 8, wordEdge: 16, noWordEdge: 32 } as const;
 const LINE_FEED = 0x0a;
-/** For each of the two arrays below. */
+/** For each of the two arrays below. They take memory only as far as a search has written to them. */
 const WORDS_MAX = 2 * 1024 * 1024;
-const WORDS_KEPT = 16 * 1024;
 
 /** A bit for each branch at each position from `origin` on. All bits are 0 between two searches. */
-let tried: Int32Array = new Int32Array(WORDS_KEPT);
+const tried = new Int32Array(WORDS_MAX);
 /** Pairs of an instruction and a position to try next, or of a group's edge, as a negative number, and its former position. */
-let stack: Int32Array = new Int32Array(WORDS_KEPT);
+const stack = new Int32Array(WORDS_MAX);
 
 /** The searches in a text have taken too much time or memory. */
 export class TooCostly extends Error {}
@@ -22,13 +21,6 @@ export class TooCostly extends Error {}
 /** The instructions that all searches in one text may still run. */
 export interface Budget {
   steps: number;
-}
-
-function grown(words: Int32Array, length: number): Int32Array {
-  if (length > WORDS_MAX) throw new TooCostly();
-  const larger = new Int32Array(Math.min(WORDS_MAX, 2 * length));
-  larger.set(words);
-  return larger;
 }
 
 const isWordCode = (code: number): boolean =>
@@ -45,11 +37,22 @@ function anchorsAt(text: string, at: number): number {
   return anchors;
 }
 
-/** The characters that an instruction takes. */
-interface Characters {
-  readonly ascii: Uint8Array;
-  readonly instruction: Instruction;
+/** A set of code points, with a table for ASCII. */
+class Characters {
+  readonly #ascii: Uint8Array;
+  readonly #test: (rune: number) => boolean;
+
+  constructor(test: (rune: number) => boolean) {
+    this.#ascii = Uint8Array.from({ length: ASCII }, (_, rune) => Number(test(rune)));
+    this.#test = test;
+  }
+
+  has(rune: number): boolean {
+    return rune < ASCII ? this.#ascii[rune] === 1 : this.#test(rune);
+  }
 }
+
+const widthOf = (rune: number): number => (rune > 0xffff ? 2 : 1);
 
 /** Thousands of instructions share a few hundred of these. */
 const knownCharacters = new Map<string, Characters>();
@@ -58,27 +61,26 @@ function charactersOf(instruction: Instruction): Characters {
   const key = `${instruction.arg} ${instruction.runes.join()}`;
   let known = knownCharacters.get(key);
   if (known === undefined) {
-    const ascii = Uint8Array.from({ length: ASCII }, (_, code) => Number(instruction.matchRune(code)));
-    known = { ascii, instruction };
+    known = new Characters((rune) => instruction.matchRune(rune));
     knownCharacters.set(key, known);
   }
   return known;
 }
 
-/** The ASCII characters at which a match can begin. */
-function firstCodesOf({ inst, start }: Program): Uint8Array {
-  const codes = new Uint8Array(ASCII);
+/** The characters at which a match can begin. Null if it can be empty. */
+function firstCharactersOf({ inst, start }: Program): Characters | null {
+  const first = new Set<Characters>();
   const reached = new Set([start]);
   for (const at of reached) {
     const instruction = inst[at] as Instruction;
     const { op, out, arg } = instruction;
-    if (op === OP.match) codes.fill(1);
-    else if (op >= OP.rune)
-      for (const [code, takes] of charactersOf(instruction).ascii.entries()) codes[code] ||= takes;
+    if (op === OP.match) return null;
+    if (op >= OP.rune) first.add(charactersOf(instruction));
     else if (op !== OP.fail) reached.add(out);
     if (op <= OP.altMatch) reached.add(arg);
   }
-  return codes;
+  const all = [...first];
+  return new Characters((rune) => all.some((one) => one.has(rune)));
 }
 
 /** Returns the replacement of a match. A group that took no part in it is empty. */
@@ -89,7 +91,7 @@ export class Pattern {
   readonly #code: Int32Array;
   readonly #characters: readonly (Characters | null)[];
   readonly #start: number;
-  readonly #firstCodes: Uint8Array;
+  readonly #first: Characters | null;
   readonly #wordsPerPosition: number;
   /** The start and the end of the match and of two groups. */
   readonly #edges = new Int32Array(6);
@@ -106,21 +108,18 @@ export class Pattern {
     );
     this.#characters = program.inst.map((one) => (one.op >= OP.rune ? charactersOf(one) : null));
     this.#start = program.start;
-    this.#firstCodes = firstCodesOf(program);
+    this.#first = firstCharactersOf(program);
     this.#wordsPerPosition = Math.ceil(branches / 32);
   }
 
   /** Has the results of Go's Regexp.ReplaceAllString. Throws TooCostly. */
   replaceAll(text: string, replacer: Replacer, budget: Budget): string {
     const edges = this.#edges;
-    const firstCodes = this.#firstCodes;
     const group = (index: number): string => text.slice(edges[2 * index], edges[2 * index + 1]);
     let result = '';
     let lastEnd = -1;
     try {
-      for (let at = 0; at <= text.length; ) {
-        while (at < text.length && text.charCodeAt(at) < ASCII && firstCodes[text.charCodeAt(at)] === 0)
-          at += 1;
+      for (let at = this.#skip(text, 0); at <= text.length; at = this.#skip(text, at)) {
         const end = this.#matchAt(text, at, budget);
         // An empty match right after another does not count.
         if (end > lastEnd) {
@@ -130,21 +129,29 @@ export class Pattern {
           lastEnd = end;
         }
         if (end >= 0) edges.fill(0);
-        at = end > at ? end : at + ((text.codePointAt(at) ?? 0) > 0xffff ? 2 : 1);
+        at = end > at ? end : at + widthOf(text.codePointAt(at) ?? 0);
       }
-    } catch (error) {
-      edges.fill(0);
-      throw error;
     } finally {
-      if (tried.length > WORDS_KEPT) tried = new Int32Array(WORDS_KEPT);
-      if (stack.length > WORDS_KEPT) stack = new Int32Array(WORDS_KEPT);
+      edges.fill(0);
       this.#forget(0);
     }
     return lastEnd < 0 ? text : result + text.slice(lastEnd);
   }
 
+  /** The next position at which a match can begin, or one beyond the text. */
+  #skip(text: string, from: number): number {
+    const first = this.#first;
+    if (first === null) return from;
+    for (let at = from; at < text.length; ) {
+      const rune = text.codePointAt(at) as number;
+      if (first.has(rune)) return at;
+      at += widthOf(rune);
+    }
+    return text.length + 1;
+  }
+
   #forget(origin: number): void {
-    const words = Math.min(tried.length, (this.#furthest - this.#origin + 1) * this.#wordsPerPosition);
+    const words = Math.min(WORDS_MAX, (this.#furthest - this.#origin + 1) * this.#wordsPerPosition);
     for (let word = 0; word < words; word += 1) tried[word] = 0;
     this.#origin = origin;
     this.#furthest = origin - 1;
@@ -161,21 +168,21 @@ export class Pattern {
     let depth = 0;
     for (;;) {
       budget.steps -= 1;
-      if (budget.steps < 0) throw new TooCostly();
-      if (depth + 2 > stack.length) stack = grown(stack, depth + 2);
+      if (budget.steps < 0 || depth === WORDS_MAX) throw new TooCostly();
       const current = next;
       const op = code[4 * current] as number;
       const arg = code[4 * current + 2] as number;
       next = code[4 * current + 1] as number;
       if (op >= OP.rune) {
-        const { ascii, instruction } = this.#characters[current] as Characters;
-        const rune = at < text.length ? (text.codePointAt(at) as number) : -1;
-        at += rune > 0xffff ? 2 : 1;
-        if (rune < ASCII ? rune >= 0 && ascii[rune] === 1 : instruction.matchRune(rune)) continue;
+        if (at < text.length) {
+          const rune = text.codePointAt(at) as number;
+          at += widthOf(rune);
+          if ((this.#characters[current] as Characters).has(rune)) continue;
+        }
       } else if (op <= OP.altMatch) {
         const bit = code[4 * current + 3] as number;
         const word = (at - this.#origin) * width + (bit >> 5);
-        if (word >= tried.length) tried = grown(tried, word + 1);
+        if (word >= WORDS_MAX) throw new TooCostly();
         if (((tried[word] as number) & (1 << bit)) === 0) {
           tried[word] = (tried[word] as number) | (1 << bit);
           if (at > this.#furthest) this.#furthest = at;

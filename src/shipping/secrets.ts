@@ -213,11 +213,18 @@ export const HARMLESS_PLACES: readonly string[] = [
   raw`()${MARK}t(: ?(?:'[^\w\s]'|[^\w\s"'\\])END|[:=] ?\{(?:END|\\*["']${NAME}\\*["']:)|: ?&?(?:\w+\.)?${TYPE}\{(?:${TYPE}:.*?)?\}END)`,
   // A host with its port, or an image with its version.
   `()${MARK}t(${PORT})`,
-  `(-(?:password|passwd))${MARK}p(${PORT})`,
+];
+
+/** The same for some names. */
+export const HARMLESS_NAMES: readonly Keyed[] = [
+  [/-passw/, `(-(?:password|passwd))${MARK}p(${PORT})`],
   // A test or a step.
-  raw`((?:^|[\s"'])(?i:pass))${MARK}p(:? |(?:=|\\*": ?)\d{1,3}END)`,
+  [/pass\ufdd0/i, raw`((?:^|[\s"'])(?i:pass))${MARK}p(:? |(?:=|\\*": ?)\d{1,3}END)`],
   // Tokens of paging, parsers and language models. The whole name must fit, which STATUSPAGE_TOKEN and git_sync_token do not.
-  raw`((?i:(?:^|[^\w-])(?:next[-_]?)?(?:page|next|continue|resume|sync|unexpected|first|per|max|eos|bos|pad)|continuation|pagination|cancellation|_per|to[-_]?first)[-_ ]?[Tt]oken)${MARK}t()`,
+  [
+    /(?:page|next|continue|resume|sync|unexpected|first|per|max|[eb]os|pad|ation)[-_ ]?token/i,
+    raw`((?i:(?:^|[^\w-])(?:next[-_]?)?(?:page|next|continue|resume|sync|unexpected|first|per|max|eos|bos|pad)|continuation|pagination|cancellation|_per|to[-_]?first)[-_ ]?[Tt]oken)${MARK}t()`,
+  ],
   // The name of a secret in an ARN.
-  raw`(:\d{12}:secret)${MARK}t(:)`,
+  [/:secret/, raw`(:\d{12}:secret)${MARK}t(:)`],
 ];
