@@ -1,4 +1,5 @@
 // Renders the reference tables that come from code: `npm run docs` writes them, a test compares them.
+
 import { readFileSync, writeFileSync } from 'node:fs';
 import type { Registry } from 'prom-client';
 import type { CleanerFigures } from '../src/cleaner/index.ts';
@@ -16,6 +17,7 @@ import { searchGauges } from '../src/logger/search.ts';
 import { Arbiters } from '../src/memory/arbiter.ts';
 import { createProducerMetrics } from '../src/producer/metrics.ts';
 import type { Searches } from '../src/search/index.ts';
+import { createMetrics as createCollectorMetrics } from '../src/shipping/metrics.ts';
 import { renderCli } from './cli-page.ts';
 import { withLayers } from './layers-table.ts';
 import { withTiers } from './tiers.ts';
@@ -84,7 +86,7 @@ const declared = (registry: Registry): Declared[] =>
 
 function metricsTable(registry: Registry): string {
   const rows = declared(registry)
-    .filter(({ name }) => name.startsWith('distributed_logger_'))
+    .filter(({ name }) => /^(distributed_logger|otelcol)_/.test(name))
     .map((metric) => {
       const labels = metric.labelNames.length > 0 ? `{${metric.labelNames.join(', ')}}` : '';
       return `| \`${metric.name}${labels}\` | ${metric.type} | ${cell(metric.help)} |`;
@@ -111,6 +113,12 @@ ${metricsTable(producerRegistry())}
 The [alert sender](alerts.md) serves its metrics at the address in \`--metrics-address\`, which is port 8081 in the chart.
 
 ${metricsTable(senderRegistry())}
+
+## collector
+
+The built-in collector serves these metrics on port 8888, without the standard ones. Those that begin with \`otelcol_\` have the names that the OpenTelemetry Collector uses.
+
+${metricsTable(collectorRegistry())}
 `;
 }
 
@@ -132,10 +140,19 @@ function loggerRegistry(): Registry {
 }
 const producerRegistry = (): Registry => createProducerMetrics(build).registry;
 const senderRegistry = (): Registry => createSenderMetrics(build).registry;
+function collectorRegistry(): Registry {
+  const topic = { name: '', header: '', included: [], excluded: [], flushMs: 0 };
+  const backlog = { containers: () => 0, queuedBytes: () => 0 };
+  return createCollectorMetrics({ topics: [topic], queueBytes: 0 }, backlog).registry;
+}
 
 /** The names of all metrics of these programs, as used in queries, but without the suffixes of histograms. */
 export const metricNames = (): Set<string> =>
-  new Set([loggerRegistry(), producerRegistry(), senderRegistry()].flatMap(declared).map(({ name }) => name));
+  new Set(
+    [loggerRegistry(), producerRegistry(), senderRegistry(), collectorRegistry()]
+      .flatMap(declared)
+      .map(({ name }) => name),
+  );
 
 const read = (path: string): string => readFileSync(new URL(`../${path}`, import.meta.url), 'utf8');
 

@@ -76,6 +76,7 @@ export function createMetrics(settings: Pick<Settings, 'topics' | 'queueBytes'>,
     );
   }
   return {
+    registry,
     countSent: (topic: string, records: number): void => sent.labels(exporterOf(topic)).inc(records),
     countFailed: (topic: string, records: number): void => failed.labels(exporterOf(topic)).inc(records),
     countLosses: (reason: LossReason, count = 1): void => losses.labels(reason).inc(count),

@@ -134,7 +134,7 @@ describe('the built-in collector in the chart', () => {
     const objects = await render({ values: merged(remote, { monitoring: { rules: { enabled: true } } }) });
     assert.deepEqual(
       get(objects, 'PrometheusRule', NAME).spec.groups[0].rules.map(({ alert }) => alert),
-      ['DistributedLoggerCollectorBehind'],
+      ['DistributedLoggerCollectorBehind', 'DistributedLoggerCollectorLostLines'],
     );
   });
 

@@ -93,7 +93,8 @@ describe('the alerts in the chart', () => {
       for (const [, metric, selector = ''] of selectors)
         if (metric === 'kube_statefulset_replicas')
           assert.equal(selector, `namespace="logs",statefulset="${name}"`, alert);
-        else if (metric?.startsWith('otelcol_')) assert.match(selector, collectors);
+        else if (/^(otelcol|distributed_logger_collector)_/.test(metric ?? ''))
+          assert.match(selector, collectors);
         else if (metric?.startsWith('distributed_logger_alerts_')) assert.match(selector, sender);
         else assert.match(selector, metric?.startsWith('consul_') ? consul : metric === 'up' ? any : loggers);
     }

@@ -90,6 +90,8 @@ const consulServers = (servers: readonly number[]): SeriesSet =>
 const collector = (metric: string, more = ''): string =>
   `${metric}{${labels('collector-a', more).replace('job="distributed-logger"', 'job="distributed-logger-collector"')}}`;
 const reading = collector('otelcol_fileconsumer_reading_files');
+const losses = (reason: string): string =>
+  collector('distributed_logger_collector_losses_total', `,reason="${reason}"`);
 const queue = (what: string): string =>
   collector(`otelcol_exporter_queue_${what}`, ',exporter="otlp_http/pods"');
 
@@ -161,6 +163,7 @@ export function healthy(different: SeriesSet = {}, size = 3): SeriesSet {
     [delivering('a')]: always(1),
     [delivering('b')]: always(1),
     [reading]: always(0),
+    [losses('deleted')]: always(0),
     [queue('size')]: always(10),
     [queue('capacity')]: always(1000),
     ...different,
@@ -230,6 +233,7 @@ const backupOld = about('BackupOld');
 const bucketDamaged = about('BucketDamaged');
 const errors = about('AppendErrors');
 const behind = about('CollectorBehind');
+const lostLines = about('CollectorLostLines');
 const senderDown = about('AlertSenderDown');
 const cannotSearch = about('AlertSenderCannotSearch');
 const cannotDeliver = about('AlertSenderCannotDeliver');
@@ -447,6 +451,11 @@ export const CASES: readonly AlertCase[] = [
   }),
   behind(0, 'a burst takes 3 minutes', { [reading]: since(3, 1, 0), [queue('size')]: since(3, 900, 10) }),
   behind(0, 'it is busy, but pauses', { [reading]: `${'1 1 1 0 '.repeat(STEPS / 4)}1` }),
+  lostLines(1, 'a minute ago', { [losses('deleted')]: since(1, 3, 2) }),
+  lostLines(1, 'before its first scrape', { [losses('deleted')]: `_x${STEPS - 4} 1x4` }),
+  lostLines(1, 'again after a restart', { [losses('deleted')]: since(1, 1, 5) }),
+  lostLines(0, 'half an hour ago', { [losses('deleted')]: since(30, 3, 0) }),
+  lostLines(0, 'not since its restart', { [losses('deleted')]: since(1, 0, 5) }),
   senderDown(1, 'it has not answered for 5 minutes', { [sender('up')]: since(5, 0, 1) }),
   senderDown(1, 'its pod is gone', { [sender('up')]: gone(6, 1) }),
   senderDown(0, 'its pod is being replaced', { [sender('up')]: gone(3, 1) }),

@@ -469,6 +469,31 @@ groups:
             The newest lines of its node are not stored yet. They are lost if the kubelet deletes their files first.
           runbook_url: <runbooks>/collector-behind.md
 
+      - alert: DistributedLoggerCollectorLostLines
+        # A collector finds most losses when it starts, before the first scrape, so a new series above 0 counts too. The long range
+        # keeps a gap in the scrapes from looking like a new series.
+        expr: |-
+          count by (namespace, logger_cluster, pod, reason) (
+            distributed_logger_collector_losses_total{<collectors>} > 0
+            and
+            (
+              changes(distributed_logger_collector_losses_total{<collectors>}[15m]) > 0
+              or
+              (
+                distributed_logger_collector_losses_total{<collectors>}
+                unless
+                count_over_time(distributed_logger_collector_losses_total{<collectors>}[1d] offset 15m)
+              )
+            )
+          )
+        labels:
+          severity: warning
+        annotations:
+          summary: "The collector {{ $labels.pod }} has lost log lines: {{ $labels.reason }}"
+          description: >-
+            Some lines of its node will never be stored. The log of each affected container has a notice in their place.
+          runbook_url: <runbooks>/collector-lost-lines.md
+
       - alert: DistributedLoggerAlertSenderDown
         # The rules in k8s/monitoring do not know the values of the release, so a sender is also expected if there recently was one.
         expr: |-

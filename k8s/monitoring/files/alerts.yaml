@@ -378,6 +378,27 @@ groups:
         for: 5m
         labels:
           severity: warning
+      - alert: DistributedLoggerCollectorLostLines
+        annotations:
+          description: Some lines of its node will never be stored. The log of each affected container has a notice in their place.
+          runbook_url: docs/how-to/runbooks/collector-lost-lines.md
+          summary: "The collector {{ $labels.pod }} has lost log lines: {{ $labels.reason }}"
+        expr: |-
+          count by (namespace, logger_cluster, pod, reason) (
+            distributed_logger_collector_losses_total{job="distributed-logger-collector",logger_cluster="distributed-logger"} > 0
+            and
+            (
+              changes(distributed_logger_collector_losses_total{job="distributed-logger-collector",logger_cluster="distributed-logger"}[15m]) > 0
+              or
+              (
+                distributed_logger_collector_losses_total{job="distributed-logger-collector",logger_cluster="distributed-logger"}
+                unless
+                count_over_time(distributed_logger_collector_losses_total{job="distributed-logger-collector",logger_cluster="distributed-logger"}[1d] offset 15m)
+              )
+            )
+          )
+        labels:
+          severity: warning
       - alert: DistributedLoggerAlertSenderDown
         annotations:
           description: Nobody is notified about broken workloads. Alerts that are firing resolve after an hour, even if their problems continue.
