@@ -1,5 +1,6 @@
 // Parses one line of a log file: that of containerd and CRI-O, `TIME STREAM TAG TEXT`, or Docker's JSON.
 import { crc32 } from 'node:zlib';
+import type { OpenFile } from './files.ts';
 import type { Time } from './line.ts';
 
 export const STDOUT = 0;
@@ -60,22 +61,27 @@ function secondsOf([, second = '', , zone = '']: RegExpExecArray): number {
 const nanosOf = ([, , fraction = '']: RegExpExecArray): number =>
   Number(fraction) * 10 ** (9 - fraction.length);
 
-/** `headOf` needs this many bytes of a file, if it has them. */
-export const HEAD_BYTES = 1000;
-const HEAD_TIME = new RegExp(TIME);
+const HEAD_BYTES = 1000;
+/** Docker writes the time after up to 16 KiB of text, which JSON can make six times as long. */
+const DOCKER_HEAD_BYTES = 128 * 1024;
+const HEAD_TIME = new RegExp(`^${TIME}`);
 
 /**
  * Identifies a file by its first line, which has a time in nanoseconds and survives renaming and compression. An inode does neither, and
- * is reused. The result is `SECONDS:CHECKSUM`, or null while that line is incomplete.
+ * is reused. The result is `SECONDS:CHECKSUM`, or null while that line is incomplete. Throws the errors of the file.
  */
-export function headOf(start: Buffer): string | null {
-  const bytes = start.subarray(0, HEAD_BYTES);
-  const end = bytes.indexOf(LINE_FEED);
-  if (end < 0 && bytes.length < HEAD_BYTES) return null;
+export function headOf(file: Pick<OpenFile, 'read'>): string | null {
+  let length = HEAD_BYTES;
+  let bytes = file.read(0, length);
+  const isDocker = bytes?.[0] === OPENING_BRACE;
+  if (isDocker && !bytes?.includes(LINE_FEED)) {
+    length = DOCKER_HEAD_BYTES;
+    bytes = file.read(0, length);
+  }
+  const end = bytes?.indexOf(LINE_FEED) ?? -1;
+  if (bytes === null || (end < 0 && bytes.length < length)) return null;
   const line = end < 0 ? bytes : bytes.subarray(0, end);
-  // Docker writes the time after the text, so a long first line shows none here.
-  const time =
-    line[0] === OPENING_BRACE ? null : HEAD_TIME.exec(line.toString('latin1', 0, HEADER_MAX_BYTES));
+  const time = HEAD_TIME.exec(line.toString('latin1', 0, HEADER_MAX_BYTES));
   const seconds = time ? secondsOf(time) : parsePart(line)?.seconds;
   return `${seconds || 0}:${crc32(line)}`;
 }

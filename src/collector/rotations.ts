@@ -2,7 +2,7 @@
 // compressing and deleting it change nothing. Offsets without a file count through all files, and are valid only in this process.
 import type { LossReason } from '../shipping/metrics.ts';
 import type { Files, OpenFile } from './files.ts';
-import { HEAD_BYTES, headOf, LINE_FEED, secondsOfHead } from './format.ts';
+import { headOf, LINE_FEED, secondsOfHead } from './format.ts';
 
 /** For stdout, for stderr and for damaged lines: a line that ends at or before this offset is in the queue already. */
 export type Marks = readonly [stdout: number, stderr: number, damaged: number];
@@ -148,6 +148,7 @@ export class Rotations {
 
   #readFrom(log: LogFile, file: OpenFile, isComplete: boolean): Chunk | null {
     if (!file.isCompressed && this.#wasTruncated(log, file)) return EMPTY;
+    log.head ??= readHead(file);
     let bytes = file.read(log.offset, TURN_BYTES);
     if (bytes?.length === TURN_BYTES && !bytes.includes(LINE_FEED))
       bytes = file.read(log.offset, PIECE_BYTES);
@@ -155,7 +156,6 @@ export class Rotations {
     const linesBytes = bytes.lastIndexOf(LINE_FEED) + 1;
     const isPiece = linesBytes === 0 && bytes.length === PIECE_BYTES;
     if (linesBytes === 0 && !isPiece && !isComplete) return null;
-    if (log.offset === 0) log.head ??= headOf(bytes);
     const chunk = {
       bytes: linesBytes > 0 ? bytes.subarray(0, linesBytes) : bytes,
       start: this.#end,
@@ -171,7 +171,7 @@ export class Rotations {
 
   /** logrotate's copytruncate empties a file in place, and it may have grown again since. */
   #wasTruncated(log: LogFile, file: OpenFile): boolean {
-    if (log.head === null || headOf(file.read(0, HEAD_BYTES) ?? EMPTY.bytes) === log.head) return false;
+    if (log.head === null || headOf(file) === log.head) return false;
     this.#logs.splice(this.#logs.indexOf(log) + 1, 0, logOf(file));
     log.file = null;
     this.losses.push({
@@ -341,7 +341,7 @@ const logOf = (file: OpenFile | null): LogFile => ({
 /** An unreadable file has no head. Its first read reports the error. */
 function readHead(file: OpenFile): string | null {
   try {
-    return headOf(file.read(0, HEAD_BYTES) ?? EMPTY.bytes);
+    return headOf(file);
   } catch {
     return null;
   }

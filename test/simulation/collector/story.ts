@@ -1,0 +1,177 @@
+// A random life of one node: containers print and rotate, the collector is killed, its disk fails, and responses are lost.
+import assert from 'node:assert/strict';
+import { Random } from '../../support/random.ts';
+import { DiskError } from './disks.ts';
+import { isNotice, pathOf, SimulatedNode, topic } from './node.ts';
+
+const STREAMS = ['stdout', 'stderr'];
+const PART_CHARS = 16_384;
+
+class Printer {
+  printed = { stdout: [], stderr: [] };
+  /** What the runtime has yet to write. It may stop anywhere in a line. */
+  pending = Buffer.alloc(0);
+  isDeleted = false;
+  /** Whether the collector has ended while the files of this deleted pod were not stored yet. */
+  isForfeit = false;
+  /** Whether a file may have been deleted of which the collector had no record. */
+  isUnseen = false;
+
+  constructor(node, random, name) {
+    Object.assign(this, { node, random, name });
+    this.path = pathOf(name, random.pick(['shop', 'system']));
+    this.isDocker = random.chance(0.25);
+    node.files.create(this.path);
+  }
+
+  print() {
+    const { random } = this;
+    const streams = STREAMS.map((stream) => Array.from({ length: random.below(random.pick([3, 40])) }, () => this.#event(stream)).flat());
+    const lines = [];
+    while (streams.some(({ length }) => length > 0)) lines.push(...random.pick(streams).splice(0, random.whole(1, 6)));
+    this.pending = Buffer.concat([this.pending, ...lines]);
+    this.write(random.chance(0.6) ? this.pending.length : random.below(this.pending.length));
+  }
+
+  write(count = this.pending.length) {
+    this.node.files.append(this.path, this.pending.subarray(0, count));
+    this.pending = this.pending.subarray(count);
+  }
+
+  /** The runtime changes files between two of its lines, which may be the parts of one line of the container. */
+  rotate(maxFiles) {
+    this.write(this.pending.indexOf('\n') + 1);
+    const { files, queue } = this.node;
+    if (files.stat(this.path).sizeBytes === 0) return;
+    const isKnown = queue.positions.get(this.path.replace('/pods/', ''))?.files.length > 0;
+    this.isUnseen ||= !isKnown && files.rotationsOf(this.path).length > maxFiles - 2;
+    this.node.rotate(this.path, maxFiles);
+  }
+
+  #event(stream) {
+    const { random } = this;
+    const id = () => `<${this.name} ${stream} ${this.printed[stream].length}>`;
+    const one = (text) => {
+      this.printed[stream].push(text);
+      return this.#parts(text, stream);
+    };
+    if (random.chance(0.002)) return one(id().padEnd(random.whole(20_000, 700_000), 'x'));
+    if (random.chance(0.1)) return one(`{"msg":"${id()}"}`);
+    if (random.chance(0.8)) return one(`INFO ${id()} ${'é'.repeat(random.below(random.pick([10, 900])))}`);
+    return [...one(`java.io.IOException: ${id()}`), ...one(`\tat a.B(B.java:1) ${id()}`), ...one(`\tat a.C(C.java:2) ${id()}`)];
+  }
+
+  #parts(text, stream) {
+    // containerd can be set to never split a line.
+    const size = !this.isDocker && this.random.chance(0.3) ? text.length : PART_CHARS;
+    return Array.from({ length: Math.ceil(text.length / size) }, (_, at) => {
+      const part = text.slice(at * size, (at + 1) * size);
+      const isLast = (at + 1) * size >= text.length;
+      const line = this.node.line(part, stream, isLast ? 'F' : 'P');
+      if (!this.isDocker) return line;
+      const time = line.toString('latin1', 0, line.indexOf(' '));
+      return Buffer.from(`${JSON.stringify({ log: isLast ? `${part}\n` : part, stream, time })}\n`);
+    });
+  }
+}
+
+/** With `losesFiles`, the kubelet keeps few files, and the collector few deleted ones. Returns counts of what has happened. */
+export function playStory(seed, { steps = 300, losesFiles = false } = {}) {
+  const random = new Random(seed);
+  const limits = {
+    batchBytes: random.pick([5000, 200_000]),
+    deletedBytes: losesFiles ? random.pick([0, 50_000]) : Infinity,
+    heldChars: random.pick([1000, 2 ** 24]),
+  };
+  const topics = [topic('pods', ['*'], ['system']), topic('system', ['system'])];
+  const queueBytes = random.pick([30_000, 2 ** 28]);
+  const node = new SimulatedNode({ limits, settings: { topics, queueBytes, multiline: random.chance(0.7) } }).start();
+  const printers = [];
+  const counts = { kills: 0, notices: 0, records: 0 };
+  const fates = ['refused', 'unsynced', 'killed before', 'killed after'];
+  node.store.fate = () => (random.chance(0.04) ? random.pick(fates) : 'done');
+  const end = () => {
+    counts.kills += 1;
+    node.kill();
+    node.store.reopen(() => random.chance(0.5));
+    for (const printer of printers) printer.isForfeit ||= printer.isDeleted;
+  };
+  const living = () => printers.filter(({ isDeleted }) => !isDeleted);
+  const actions = [
+    [2, () => living().length < 4 && printers.push(new Printer(node, random, `pod${printers.length}`))],
+    [20, () => living().length > 0 && random.pick(living()).print()],
+    [losesFiles ? 12 : 6, () => living().length > 0 && random.pick(living()).rotate(losesFiles ? 3 : Infinity)],
+    [0.5, () => living().length > 0 && node.collector && remove(node, random.pick(living()))],
+    [12, () => node.collector && node.poll()],
+    [20, () => node.collector && node.work(random.whole(1, 8))],
+    [20, () => node.collector && !node.isDown && node.send(random.pick(topics).name, { losesResponse: random.chance(0.2) })],
+    [1, () => Object.assign(node, { isDown: !node.isDown && random.chance(0.6) })],
+    [1, () => Object.assign(node, { nowMs: node.nowMs + 6000 })],
+    [1.5, () => node.collector && end()],
+    [0.5, () => node.collector && (node.stop(), end())],
+    [8, () => node.collector || tryStart(node)],
+  ];
+  const total = actions.reduce((sum, [weight]) => sum + weight, 0);
+  for (let step = 0; step < steps; step += 1) {
+    let left = random.next() * total;
+    actions.find(([weight]) => (left -= weight) < 0)[1]();
+    if (node.store.isKilled) end();
+  }
+  node.store.fate = () => 'done';
+  node.isDown = false;
+  for (const printer of living()) printer.write();
+  if (node.collector === null) node.start();
+  node.run();
+  for (const printer of printers) check(node, printer, losesFiles);
+  counts.notices = node.stored.filter(({ text }) => isNotice(text)).length;
+  counts.records = node.stored.length;
+  checkEnd(node);
+  return counts;
+}
+
+function tryStart(node) {
+  try {
+    node.start();
+  } catch (error) {
+    if (!(error instanceof DiskError)) throw error;
+  }
+}
+
+/** The kubelet deletes the files some time after the container has ended. */
+function remove(node, printer) {
+  printer.write();
+  node.poll();
+  node.files.removeAll(printer.path);
+  printer.isDeleted = true;
+}
+
+function check(node, printer, losesFiles) {
+  const { name, printed, isForfeit } = printer;
+  const hasNotice = node.textsOf(name).some(isNotice);
+  if (!losesFiles && !isForfeit) assert.ok(!hasNotice, `${name} has a false notice`);
+  for (const stream of STREAMS) {
+    const texts = node.textsOf(name, stream).filter((text) => !isNotice(text));
+    // Where records end depends on the timing, but their text does not.
+    const stored = texts.join('').replaceAll('\n', '');
+    const all = printed[stream].join('');
+    if (stored === all) continue;
+    const numbers = [...stored.matchAll(/<\w+ \w+ (\d+)>/g)].map(([, number]) => Number(number));
+    const at = numbers.findIndex((number, index) => index > 0 && number <= numbers[index - 1]);
+    assert.equal(at, -1, `${name} ${stream} has line ${numbers[at]} after ${numbers[at - 1]}`);
+    assert.ok(stored.length < all.length, `${name} ${stream} has too much text`);
+    if (isForfeit) continue;
+    assert.ok(losesFiles, `${name} ${stream} has lost ${all.length - stored.length} characters`);
+    assert.ok(hasNotice || printer.isUnseen, `${name} ${stream} has lost lines without a notice`);
+  }
+}
+
+/** A restart repeats nothing, and nothing stays behind when the pods are gone. */
+function checkEnd(node) {
+  const count = node.stored.length;
+  node.start().run(3000);
+  node.files.removeAll('/');
+  node.run();
+  assert.deepEqual(node.stored.slice(count).map(({ text }) => text.slice(0, 200)), []);
+  assert.deepEqual([node.files.openCount, node.queue.positions.size, node.warnings, node.damages], [0, 0, [], []]);
+  assert.ok(node.store.files.size <= 102);
+}
