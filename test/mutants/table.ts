@@ -10,6 +10,7 @@ import { BUCKET_MUTANTS } from './bucket.ts';
 import { BUCKET_INDEX_MUTANTS } from './bucket-index.ts';
 import { BUDGET_MUTANTS } from './budgets.ts';
 import { CLEANER_MUTANTS } from './cleaner.ts';
+import { COLLECTOR_MUTANTS } from './collector.ts';
 import { COVERAGE_MUTANTS } from './coverage.ts';
 import { DEPOSED_MUTANTS } from './deposed.ts';
 import { EMBEDDED_MUTANTS } from './embedded.ts';
@@ -430,6 +431,7 @@ export const SOURCE_MUTANTS: Readonly<Record<string, SourceMutant>> = {
   ...SEVERAL_TOPICS_MUTANTS,
   ...COVERAGE_MUTANTS,
   ...WIRING_MUTANTS,
+  ...COLLECTOR_MUTANTS,
   ...ACCESS_MUTANTS,
   ...OWNER_MUTANTS,
   ...EXPIRY_MUTANTS,

@@ -78,7 +78,8 @@ export class KubeObjects extends FakeApiServer {
       const version = Number(
         query.get('continue')?.split(':')[0] ?? query.get('resourceVersion') ?? this.version,
       );
-      if (!query.has('watch')) return this.#list(names.resource, version, url);
+      // A list of version 0 may have any version.
+      if (!query.has('watch')) return this.#list(names.resource, version || this.#history.length, url);
       this.#watch(names.resource, version, response);
       return 'taken';
     });

@@ -21,7 +21,9 @@ export class MemoryFiles {
 
   /** As ext4 does, it reuses the lowest free inode. */
   create(path, bytes = Buffer.alloc(0)) {
-    const used = new Set([...this.paths.values(), ...[...this.#open].map(({ node }) => node)].map(({ inode }) => inode));
+    const used = new Set(
+      [...this.paths.values(), ...[...this.#open].map(({ node }) => node)].map(({ inode }) => inode),
+    );
     let inode = 1;
     while (used.has(inode)) inode += 1;
     this.paths.set(path, { inode, bytes });

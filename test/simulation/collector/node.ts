@@ -6,7 +6,13 @@ import { sequelOf } from '../../../src/shipping/rejections.ts';
 import { DiskError, MemoryFiles, MemoryStore } from './disks.ts';
 
 export const START_MS = Date.parse('2026-01-31T12:00:00Z');
-export const topic = (name, included = ['*'], excluded = []) => ({ name, header: name, included, excluded, flushMs: 1000 });
+export const topic = (name, included = ['*'], excluded = []) => ({
+  name,
+  header: name,
+  included,
+  excluded,
+  flushMs: 1000,
+});
 
 const SETTINGS = {
   clusterName: '',
@@ -20,7 +26,8 @@ const SETTINGS = {
   loggers: { namespace: 'logs', name: 'distributed-logger' },
 };
 
-export const pathOf = (pod, namespace = 'shop', container = 'app') => `/pods/${namespace}_${pod}_0a/${container}/0.log`;
+export const pathOf = (pod, namespace = 'shop', container = 'app') =>
+  `/pods/${namespace}_${pod}_0a/${container}/0.log`;
 export const isNotice = (text) => text.includes('msg="Log lines were lost');
 
 /** Enough of protobuf for the short attributes of these tests. */
@@ -56,7 +63,9 @@ export class SimulatedNode {
   /** One line of a log file, with a time of its own. */
   line(text, stream = 'stdout', tag = 'F') {
     this.#stamps += 1;
-    const time = new Date(START_MS + this.nowMs).toISOString().replace('Z', `${String(this.#stamps % 1e6).padStart(6, '0')}Z`);
+    const time = new Date(START_MS + this.nowMs)
+      .toISOString()
+      .replace('Z', `${String(this.#stamps % 1e6).padStart(6, '0')}Z`);
     return Buffer.concat([Buffer.from(`${time} ${stream} ${tag} `), Buffer.from(text), Buffer.from('\n')]);
   }
 
@@ -67,7 +76,8 @@ export class SimulatedNode {
   /** As the kubelet does it: it deletes the oldest files, compresses the others, and renames the live one. */
   rotate(path, maxFiles = Infinity) {
     const rotated = this.files.rotationsOf(path);
-    for (const old of rotated.slice(0, Math.max(0, rotated.length - (maxFiles - 2)))) this.files.removeAll(old);
+    for (const old of rotated.slice(0, Math.max(0, rotated.length - (maxFiles - 2))))
+      this.files.removeAll(old);
     for (const old of rotated) if (this.files.paths.has(old)) this.files.compress(old);
     this.#rotations += 1;
     this.files.rename(path, `${path}.20260131-${String(this.#rotations).padStart(6, '0')}`);

@@ -26,9 +26,12 @@ class Printer {
 
   print() {
     const { random } = this;
-    const streams = STREAMS.map((stream) => Array.from({ length: random.below(random.pick([3, 40])) }, () => this.#event(stream)).flat());
+    const streams = STREAMS.map((stream) =>
+      Array.from({ length: random.below(random.pick([3, 40])) }, () => this.#event(stream)).flat(),
+    );
     const lines = [];
-    while (streams.some(({ length }) => length > 0)) lines.push(...random.pick(streams).splice(0, random.whole(1, 6)));
+    while (streams.some(({ length }) => length > 0))
+      lines.push(...random.pick(streams).splice(0, random.whole(1, 6)));
     this.pending = Buffer.concat([this.pending, ...lines]);
     this.write(random.chance(0.6) ? this.pending.length : random.below(this.pending.length));
   }
@@ -58,7 +61,11 @@ class Printer {
     if (random.chance(0.002)) return one(id().padEnd(random.whole(20_000, 700_000), 'x'));
     if (random.chance(0.1)) return one(`{"msg":"${id()}"}`);
     if (random.chance(0.8)) return one(`INFO ${id()} ${'é'.repeat(random.below(random.pick([10, 900])))}`);
-    return [...one(`java.io.IOException: ${id()}`), ...one(`\tat a.B(B.java:1) ${id()}`), ...one(`\tat a.C(C.java:2) ${id()}`)];
+    return [
+      ...one(`java.io.IOException: ${id()}`),
+      ...one(`\tat a.B(B.java:1) ${id()}`),
+      ...one(`\tat a.C(C.java:2) ${id()}`),
+    ];
   }
 
   #parts(text, stream) {
@@ -85,7 +92,10 @@ export function playStory(seed, { steps = 300, losesFiles = false } = {}) {
   };
   const topics = [topic('pods', ['*'], ['system']), topic('system', ['system'])];
   const queueBytes = random.pick([30_000, 2 ** 28]);
-  const node = new SimulatedNode({ limits, settings: { topics, queueBytes, multiline: random.chance(0.7) } }).start();
+  const node = new SimulatedNode({
+    limits,
+    settings: { topics, queueBytes, multiline: random.chance(0.7) },
+  }).start();
   const printers = [];
   const counts = { kills: 0, notices: 0, records: 0 };
   const fates = ['refused', 'unsynced', 'killed before', 'killed after'];
@@ -100,11 +110,20 @@ export function playStory(seed, { steps = 300, losesFiles = false } = {}) {
   const actions = [
     [2, () => living().length < 4 && printers.push(new Printer(node, random, `pod${printers.length}`))],
     [20, () => living().length > 0 && random.pick(living()).print()],
-    [losesFiles ? 12 : 6, () => living().length > 0 && random.pick(living()).rotate(losesFiles ? 3 : Infinity)],
+    [
+      losesFiles ? 12 : 6,
+      () => living().length > 0 && random.pick(living()).rotate(losesFiles ? 3 : Infinity),
+    ],
     [0.5, () => living().length > 0 && node.collector && remove(node, random.pick(living()))],
     [12, () => node.collector && node.poll()],
     [20, () => node.collector && node.work(random.whole(1, 8))],
-    [20, () => node.collector && !node.isDown && node.send(random.pick(topics).name, { losesResponse: random.chance(0.2) })],
+    [
+      20,
+      () =>
+        node.collector &&
+        !node.isDown &&
+        node.send(random.pick(topics).name, { losesResponse: random.chance(0.2) }),
+    ],
     [1, () => Object.assign(node, { isDown: !node.isDown && random.chance(0.6) })],
     [1, () => Object.assign(node, { nowMs: node.nowMs + 6000 })],
     [1.5, () => node.collector && end()],
@@ -171,7 +190,13 @@ function checkEnd(node) {
   node.start().run(3000);
   node.files.removeAll('/');
   node.run();
-  assert.deepEqual(node.stored.slice(count).map(({ text }) => text.slice(0, 200)), []);
-  assert.deepEqual([node.files.openCount, node.queue.positions.size, node.warnings, node.damages], [0, 0, [], []]);
+  assert.deepEqual(
+    node.stored.slice(count).map(({ text }) => text.slice(0, 200)),
+    [],
+  );
+  assert.deepEqual(
+    [node.files.openCount, node.queue.positions.size, node.warnings, node.damages],
+    [0, 0, [], []],
+  );
   assert.ok(node.store.files.size <= 102);
 }

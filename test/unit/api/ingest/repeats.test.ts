@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { hash } from 'node:crypto';
 import { describe, test } from 'node:test';
 import { Recent } from '../../../../src/api/ingest/repeats/recent.ts';
+import { Senders } from '../../../../src/api/ingest/repeats/senders.ts';
 import { batchesOf, plainBatches, readHeader, SEQUENCE_MODULUS } from '../../../../src/batch/index.ts';
 import { LoggerError } from '../../../../src/errors.ts';
 import { startApi, until } from '../../../support/api.ts';
@@ -299,4 +300,13 @@ test('the leader’s memory is bounded, and keeps the latest entries', () => {
     keys.filter((key) => recent.get(key)),
     keys.slice(-7),
   );
+});
+
+test('a sender’s last request is recognized after more requests of others than the leader remembers', async () => {
+  const senders = new Senders();
+  const once = (name: string, body: number) =>
+    senders.once(name, Buffer.from(String(body)), 1, async () => 'stored');
+  for (let body = 0; body < 10; body += 1) await once('paused', body);
+  for (let body = 0; body < 22_000; body += 1) await once('busy', body);
+  assert.deepEqual([await once('paused', 9), await once('paused', 0)], [null, 'stored']);
 });
