@@ -100,7 +100,8 @@ export function playStory(seed, { steps = 300, losesFiles = false } = {}) {
   const counts = { kills: 0, notices: 0, records: 0 };
   const fates = ['refused', 'unsynced', 'killed before', 'killed after'];
   node.store.fate = () => (random.chance(0.04) ? random.pick(fates) : 'done');
-  const end = () => {
+  const end = ({ isGraceful = false } = {}) => {
+    if (isGraceful) node.stop();
     counts.kills += 1;
     node.kill();
     node.store.reopen(() => random.chance(0.5));
@@ -127,13 +128,12 @@ export function playStory(seed, { steps = 300, losesFiles = false } = {}) {
     [1, () => Object.assign(node, { isDown: !node.isDown && random.chance(0.6) })],
     [1, () => Object.assign(node, { nowMs: node.nowMs + 6000 })],
     [1.5, () => node.collector && end()],
-    [0.5, () => node.collector && (node.stop(), end())],
+    [0.5, () => node.collector && end({ isGraceful: true })],
     [8, () => node.collector || tryStart(node)],
   ];
-  const total = actions.reduce((sum, [weight]) => sum + weight, 0);
+  const weighted = actions.flatMap(([weight, action]) => Array(2 * weight).fill(action));
   for (let step = 0; step < steps; step += 1) {
-    let left = random.next() * total;
-    actions.find(([weight]) => (left -= weight) < 0)[1]();
+    random.pick(weighted)();
     if (node.store.isKilled) end();
   }
   node.store.fate = () => 'done';
