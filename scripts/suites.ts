@@ -205,7 +205,7 @@ export const SUITES: Readonly<Record<string, Suite>> = {
   },
   shippers: {
     whole: {
-      about: "the chart's Collector, its masks and Events, and the recipes for other shippers",
+      about: 'the built-in collector, its masks and Events, and the recipes for other shippers',
       tier: 'release',
       lane: 'local',
       minutes: 5,
@@ -215,11 +215,26 @@ export const SUITES: Readonly<Record<string, Suite>> = {
     concurrency: 1,
     bundled: true,
     short: {
-      about: "the chart's Collector masks secrets, and its lines are stored once and in order",
+      about: 'the built-in collector masks secrets, and its lines are stored once and in order',
       minutes: 1,
-      tools: ['Go'],
+      tools: [],
       files: 'test/shippers/{mask,order}.test.ts',
     },
+  },
+  opentelemetry: {
+    whole: {
+      about:
+        'the same tests of the collector with the OpenTelemetry Collector, which takes minutes to compile',
+      tier: 'release',
+      lane: 'local',
+      minutes: 5,
+      tools: ['Alertmanager', 'Go', 'HAProxy'],
+    },
+    files: 'test/shippers/*.test.ts',
+    without: ['test/shippers/{libraries,loki,syslog-ng}.test.ts'],
+    environment: { COLLECTOR: 'opentelemetry' },
+    concurrency: 1,
+    bundled: true,
   },
   monitoring: {
     whole: {

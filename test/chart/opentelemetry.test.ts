@@ -1,5 +1,5 @@
 // The templates of the OpenTelemetry Collector are frozen: they must render what the chart 0.10.0 does, apart from the fixes listed here.
-// The tests that run the Collector are in the release tier, so run `npm run test:shippers` before you add a fix.
+// The tests that run the Collector are in the release tier, so run `npm run test:opentelemetry` before you add a fix.
 import assert from 'node:assert/strict';
 import { hash } from 'node:crypto';
 import { cp, mkdtemp, readFile, rm } from 'node:fs/promises';

@@ -1,4 +1,4 @@
-// The rule for a text from docs/how-to/alert.md in a real vmalert, while the chart's Collector collects the output of the logger that audits it.
+// The rule for a text from docs/how-to/alert.md in a real vmalert, while the chart's collector collects the output of the logger that audits it.
 import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';

@@ -1,23 +1,15 @@
-// A node for the collector's tests: the real Collector with the chart's configuration, its log files, and one logger.
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
-import { appendFile, mkdir, writeFile } from 'node:fs/promises';
+// A node for the collectors' tests: a real collector with the chart's configuration, its log files, and one logger.
+import { appendFile, mkdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { buildCollector } from '../../scripts/tools/index.ts';
-import { guardChild } from '../../src/stack/child.ts';
-import { freePorts } from '../../src/stack/ports.ts';
-import { withoutKubernetes } from '../support/collector-config.ts';
+import { IS_BUILTIN, localPod } from '../support/collector-pod.ts';
 import { eventually } from '../support/eventually.ts';
 import { Loggers } from '../support/loggers.ts';
-import { get, onlyContainer, spec, type Workload } from '../support/manifests.ts';
 import { render } from '../support/tools.ts';
 import { directoryOf } from './shipping.ts';
 
-const NAME = 'distributed-logger-collector';
 export const TIME = '2026-01-31T12:00:00.000000001Z';
 export const PART_BYTES = 16_384;
 const WAIT_MS = 240_000;
-const program = await buildCollector();
 
 /** The lines that the runtime writes for one line of a container. It counts bytes, and so may split a character. */
 export function written(line: string | Buffer, stream = 'stdout', time = TIME): Buffer[] {
@@ -39,11 +31,14 @@ export const timeAt = (ms: number): string => new Date(Date.parse(TIME) + ms).to
 export const linesOf = (records: string[]): string[] => records.flatMap((record) => record.split('\n'));
 export const textOf = ({ value }): string => JSON.parse(value).message ?? '';
 
-/** A busy machine would split traces. */
+/** For the OpenTelemetry Collector, which would split traces on a busy machine. */
 export const withLongTimers = (config: string): string =>
   config.replaceAll(/(?<=force_flush_period: )\d+(?=m?s)/g, (period) => String(4 * Number(period)));
 
-/** One logger, and the chart's Collector for it, without the processor that needs Kubernetes. */
+/** The OpenTelemetry Collector's second reader sends a container's first 1,000 lines again. */
+export const withCopies = (records: number, copies: number): number => records + (IS_BUILTIN ? 0 : copies);
+
+/** One logger, and the chart's collector for it, without Kubernetes. */
 export async function setUp(
   t,
   consulUrls: readonly string[],
@@ -55,21 +50,20 @@ export async function setUp(
   const loggers = await Loggers.start(t, { consulUrls, count: 1, environment });
   const logger = await loggers.inSync();
   await eventually('the topic exists', async () => (await fetch(`${logger.api}/api/v1/topics/pods`)).ok);
-  const [port] = await freePorts(1);
-  const objects = await render({ values: { collector: { enabled: true, ...values } } });
-  const { args } = onlyContainer(spec<Workload>(objects, 'DaemonSet', NAME).template);
-  let child = null;
-  const stop = async (signal) => {
-    if (child?.kill(signal)) await once(child, 'close');
-  };
-  t.after(() => stop('SIGKILL'));
+  const objects = await render({ values: { collector: { enabled: true, builtin: IS_BUILTIN, ...values } } });
+  // The hooks run in order, and the collector must end before its folder is removed.
+  t.after(() => collector.stop('SIGKILL'));
   const directory = await directoryOf(t);
-  const config = setTimers(get(objects, 'ConfigMap', NAME).data['config.yaml'])
-    .replaceAll('/var/log/pods', directory)
-    .replaceAll('http://distributed-logger-leader.default.svc:8080', logger.api);
-  await writeFile(join(directory, 'config.yaml'), withoutKubernetes(config, directory, port));
+  let output = '';
+  const onOutput = (text: string) => {
+    output += text;
+    process.stderr.write(text);
+  };
+  const place = { directory, api: logger.api, editYaml: setTimers, onOutput };
+  const collector = await localPod(objects, 'collector', place);
 
-  const fileOf = (pod: string, container = 'app') => join(directory, `${pod}_0a-1b`, container, '0.log');
+  const fileOf = (pod: string, container = 'app') =>
+    join(directory, 'pods', `${pod}_0a-1b`, container, '0.log');
   /** On a busy machine, a search may run out of time before its last row. */
   const search = async (topic: string, q = '', start: object = { order: 'oldest' }) => {
     const query = new URLSearchParams({ q, ...start, limit: '100000' });
@@ -82,16 +76,13 @@ export async function setUp(
   };
   return {
     logger,
-    stop,
     fileOf,
     search,
-    pid: (): number => child.pid,
-    start() {
-      const flags = args.map((arg) => arg.replace('/config/', `${directory}/`));
-      const env = { NODE_NAME: 'node-1', POD_NAME: 'collector-x' };
-      child = spawn(program, flags, { env, stdio: ['ignore', 'ignore', 'inherit'] });
-      guardChild(child);
-    },
+    pid: collector.pid,
+    start: collector.start,
+    stop: collector.stop,
+    logs: (text: string) =>
+      eventually(`the collector logs ${text}`, async () => output.includes(text), WAIT_MS),
     async write(pod: string, lines: Buffer[], container = 'app') {
       await mkdir(dirname(fileOf(pod, container)), { recursive: true });
       await appendFile(fileOf(pod, container), Buffer.concat(lines));
@@ -116,18 +107,11 @@ export async function setUp(
         },
         WAIT_MS,
       ),
-    /** Resolves once a metric of the Collector has reached a value. */
+    /** Resolves once a metric of the collector has reached a value. */
     reaches: (metric: string, least: number) =>
       eventually(
         `${metric} reaches ${least}`,
-        async () => {
-          const text = await fetch(`http://127.0.0.1:${port}/metrics`).then(
-            (answer) => answer.text(),
-            String,
-          );
-          const samples = [...text.matchAll(new RegExp(`^otelcol_${metric}(?:{.*})? (\\S+)$`, 'gm'))];
-          return samples.some(([, value]) => Number(value) >= least);
-        },
+        async () => (await collector.samples(`otelcol_${metric}`)).some((value) => value >= least),
         WAIT_MS,
       ),
   };

@@ -156,8 +156,9 @@ test('a restart, a forgotten history and a refused topic neither repeat nor lose
   await stored(7);
 
   kube.put('pods', crashed('late/job'));
-  const failedSends = /^otelcol_exporter_send_failed_log_records[{ ]/m;
-  await eventually('the refusal is counted', async () => failedSends.test(await events.metrics()), WAIT_MS);
+  const hasFailed = async () =>
+    (await events.samples('otelcol_exporter_send_failed_log_records')).some((count) => count > 0);
+  await eventually('the refusal is counted', hasFailed, WAIT_MS);
   await events.stop('SIGTERM');
   await using client = new LogClient({ target: api });
   await client.createTopic('late');

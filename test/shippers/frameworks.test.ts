@@ -1,10 +1,13 @@
-// Common programs' lines through the chart's Collector: which of them form a record, and how a team leaves some out.
+// Common programs' lines through the collector: which of them form a record, and how a team leaves some out.
+
 import assert from 'node:assert/strict';
+import { globSync } from 'node:fs';
 import { readdir, readFile } from 'node:fs/promises';
 import { test } from 'node:test';
 import { parse } from 'yaml';
+import { IS_BUILTIN } from '../support/collector-pod.ts';
 import { sharedConsul } from '../support/consul.ts';
-import { linesOf, setUp, TIME, textOf, written } from './collector-node.ts';
+import { linesOf, setUp, TIME, textOf, withCopies, written } from './collector-node.ts';
 
 /**
  * What small programs wrote for good requests, a 503 and an exception, without their start and most frames. A model-labelled line
@@ -61,9 +64,29 @@ test('each event of a framework is a record with its level, and its status can b
     });
 });
 
+const WITHOUT_NOISE = {
+  collector: {
+    excludeContainers: ['istio-*'],
+    excludeLines: [
+      String.raw`^.*GET /(healthz|readyz)( HTTP/[0-9.]+")? 200\b.*\z`,
+      String.raw`^\{.*"status":200\b.*"path":"/(healthz|readyz)"`,
+    ],
+  },
+};
+
+/** The manual's example of values that matches, on whichever page it is. */
+async function recipeWith(pattern: RegExp) {
+  const pages = await Promise.all(globSync('docs/**/*.md').map((page) => readFile(page, 'utf8')));
+  const examples = pages.flatMap((page) =>
+    Array.from(page.matchAll(/```yaml\n(.*?)```/gs), ([, yaml]) => yaml),
+  );
+  const found = examples.filter((yaml) => pattern.test(yaml));
+  assert.equal(found.length, 1, `examples with ${pattern}`);
+  return parse(found[0]);
+}
+
 test('the recipe for noise drops health checks and a sidecar, and stores other lines and traces once', async (t) => {
-  const page = await readFile('docs/how-to/collect-pod-logs.md', 'utf8');
-  const { collector } = parse(/## Drop noise.*?```yaml\n(.*?)```/s.exec(page)[1]);
+  const { collector } = IS_BUILTIN ? WITHOUT_NOISE : await recipeWith(/filter\/opt-out:.*healthz/s);
   const node = await setUp(t, consul().urls, { ...collector, multiline: true });
   const access = (status) =>
     `10.0.0.1 - - [31/Jan/2026:12:00:00 +0000] "GET /healthz HTTP/1.1" ${status} 200`;
@@ -81,8 +104,7 @@ test('the recipe for noise drops health checks and a sidecar, and stores other l
     linesOf(kept.flatMap((record) => [...noise, record])).flatMap((line) => written(line)),
   );
   node.start();
-  // The second reader sends 249 of them too.
-  await node.reaches('exporter_sent_log_records', kept.length + 249);
+  await node.reaches('exporter_sent_log_records', withCopies(kept.length, 249));
   await node.stop('SIGTERM');
   assert.deepEqual((await node.search('pods')).map(textOf).sort(), kept.sort());
 });

@@ -1,9 +1,11 @@
-// Which indented lines the chart's Collector joins. The runtime's times decide, so each test sets them.
+// Which indented lines the collector joins. The runtime's times decide, so each test sets them.
+
 import assert from 'node:assert/strict';
 import { rename } from 'node:fs/promises';
 import { test } from 'node:test';
 import { format } from 'node:util';
 import { LEVEL_NAMES } from '../../src/search/fields/levels.ts';
+import { IS_BUILTIN } from '../support/collector-pod.ts';
 import { sharedConsul } from '../support/consul.ts';
 import { linesOf, PART_BYTES, setUp, textOf, timeAt, withLongTimers, written } from './collector-node.ts';
 
@@ -203,7 +205,7 @@ test('indented lines stay apart when they are read in pieces, and a message stay
   const before = jobs('\t', 4);
   await node.write('shop_web', spaced(before.slice(0, 2), 2));
   node.start();
-  await node.reaches('fileconsumer_open_files', 1);
+  await node.reaches(IS_BUILTIN ? 'exporter_sent_log_records' : 'fileconsumer_open_files', 1);
   await node.write('shop_web', spaced(before.slice(2), 2, 4));
   await assertSpaced(node, 'web', before, 2);
   // The former file's last deadline is for line 5 too.

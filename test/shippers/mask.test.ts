@@ -1,4 +1,4 @@
-// collector.mask, in the real Collector.
+// collector.mask, in a real collector.
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';

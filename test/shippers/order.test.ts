@@ -1,13 +1,15 @@
-// The real Collector and a real logger store a container's lines once and in order.
+// A real collector and a real logger store a container's lines once and in order.
+
 import assert from 'node:assert/strict';
 import { rename, rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { IS_BUILTIN, ONLY_OPENTELEMETRY } from '../support/collector-pod.ts';
 import { sharedConsul } from '../support/consul.ts';
 import { eventually } from '../support/eventually.ts';
 import { recordOf } from '../support/printers.ts';
-import { setUp, withLongTimers, written } from './collector-node.ts';
+import { setUp, withCopies, withLongTimers, written } from './collector-node.ts';
 
 const consul = sharedConsul();
 const WAIT_MS = 240_000;
@@ -61,23 +63,29 @@ function withOverdueTraces(config: string): string {
   return withLongTimers(config).replaceAll(timer, '50ms');
 }
 
-test('a trace that is overdue between two reads stays whole and in its place', async (t) => {
-  const node = await setUp(t, consul().urls, { multiline: true }, {}, withOverdueTraces);
-  const records = recordsOf('job', 3);
-  const lines = linesOf(records);
-  const cuts = [1, 2, 3, 4];
-  const writeAll = (linesAt: (cut: number) => string[]) =>
-    Promise.all(cuts.map((cut) => node.write(`shop_cut${cut}`, linesAt(cut).flatMap(RUNTIMES.containerd))));
-  // The Collector tells files apart by their first bytes.
-  await writeAll((cut) => [`starting ${cut}`]);
-  node.start();
-  await node.reaches('exporter_sent_log_records', 2 * cuts.length);
-  await writeAll((cut) => lines.slice(0, cut));
-  await sleep(1200);
-  await writeAll((cut) => lines.slice(cut));
-  for (const cut of cuts)
-    await t.test(`after line ${cut}`, () => assertStored(node, `cut${cut}`, [`starting ${cut}`, ...records]));
-});
+test(
+  'a trace that is overdue between two reads stays whole and in its place',
+  ONLY_OPENTELEMETRY,
+  async (t) => {
+    const node = await setUp(t, consul().urls, { multiline: true }, {}, withOverdueTraces);
+    const records = recordsOf('job', 3);
+    const lines = linesOf(records);
+    const cuts = [1, 2, 3, 4];
+    const writeAll = (linesAt: (cut: number) => string[]) =>
+      Promise.all(cuts.map((cut) => node.write(`shop_cut${cut}`, linesAt(cut).flatMap(RUNTIMES.containerd))));
+    // The Collector tells files apart by their first bytes.
+    await writeAll((cut) => [`starting ${cut}`]);
+    node.start();
+    await node.reaches('exporter_sent_log_records', 2 * cuts.length);
+    await writeAll((cut) => lines.slice(0, cut));
+    await sleep(1200);
+    await writeAll((cut) => lines.slice(cut));
+    for (const cut of cuts)
+      await t.test(`after line ${cut}`, () =>
+        assertStored(node, `cut${cut}`, [`starting ${cut}`, ...records]),
+      );
+  },
+);
 
 test('equal lines with one time of CRI-O both stay, through a new leader and a rotation', async (t) => {
   const node = await setUp(t, consul().urls, { clusterName: '007' });
@@ -90,14 +98,13 @@ test('equal lines with one time of CRI-O both stay, through a new leader and a r
   await write(['starting', 'same']);
   node.start();
   await node.stored('pods', 2);
-  // Both readers have sent both lines.
-  await node.reaches('exporter_sent_log_records', 4);
+  await node.reaches('exporter_sent_log_records', withCopies(2, 2));
   await node.logger.kill();
   node.logger.start();
   const file = node.fileOf('shop_web');
   await rename(file, `${file}.20260131-120000`);
   await write(['same', 'done']);
-  await node.reaches('exporter_sent_log_records', 6);
+  await node.reaches('exporter_sent_log_records', withCopies(4, 2));
   await assertStored(node, 'web', ['starting', 'same', 'same', 'done']);
   const [ofFirst, , , ofAll] = (await node.search('pods')).map(({ value }) => JSON.parse(value));
   assert.equal(ofFirst.resource.attributes['k8s.cluster.name'], '007');
@@ -111,16 +118,17 @@ test('Jobs beside a flood are stored once, through a frozen and a killed logger'
     node.write(`shop_${pod}`, lines.flatMap(RUNTIMES.containerd));
   const flood = recordsOf('flood', 60_000);
   const job = recordsOf('flood-job', 1500);
-  await write('busy', flood);
+  await write('busy', flood.slice(0, 50_000));
   node.start();
   await node.reaches('exporter_sent_log_records', 3000);
   await write('gone', job.slice(0, 10));
   await write('stays', job);
   await assertStored(node, 'gone', job.slice(0, 10));
   await rm(dirname(node.fileOf('shop_gone')), { recursive: true });
-  // The exporter gives up after 5 s, and sends its request again.
+  // The collector gives up after 10 s or 5 s, and sends its request again.
   process.kill(node.logger.pid, 'SIGSTOP');
-  await sleep(7000);
+  await write('busy', flood.slice(50_000));
+  await sleep(IS_BUILTIN ? 12_000 : 7000);
   process.kill(node.logger.pid, 'SIGCONT');
   await node.search('pods', 'k8s.pod.name:=gone');
   await node.logger.kill();

@@ -1,23 +1,22 @@
-// The Collector and the relay of values-remote.yaml send through HAProxy with TLS to three loggers. Each fault must lose, repeat and
+// The collector of values-remote.yaml sends through HAProxy with TLS to three loggers. Each fault must lose, repeat and
 // reorder no line. test/e2e/remote.test.ts has real clusters, and an outage of ten minutes.
+
 import assert from 'node:assert/strict';
-import { type ChildProcess, spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { appendFile, mkdir, readFile, writeFile } from 'node:fs/promises';
+import { createServer } from 'node:http';
+import { connect } from 'node:net';
 import { join } from 'node:path';
+import { pipeline } from 'node:stream';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parse } from 'yaml';
-import { buildCollector } from '../../scripts/tools/index.ts';
-import { guardChild } from '../../src/stack/child.ts';
 import { freePorts } from '../../src/stack/ports.ts';
 import { Authority, putFile } from '../support/authority.ts';
-import { withoutKubernetes } from '../support/collector-config.ts';
+import { IS_BUILTIN, localPod, ONLY_BUILTIN } from '../support/collector-pod.ts';
 import { sharedConsul } from '../support/consul.ts';
 import { eventually } from '../support/eventually.ts';
 import { Loggers } from '../support/loggers.ts';
 import { get } from '../support/manifests.ts';
-import { programFile } from '../support/programs.ts';
 import { startLink } from '../support/remote-link.ts';
 import { chartDirectory, render } from '../support/tools.ts';
 import { merged } from '../support/values.ts';
@@ -51,59 +50,56 @@ async function startCentral(t, directory: string) {
   return await Loggers.start(t, { consulUrls: consul().urls, environment, access: { token: ADMIN } });
 }
 
-/** The two containers of a node's collector pod. */
+/** A node's collector pod. */
 async function startNode(t, directory: string, endpoint: string) {
   const collector = {
+    builtin: IS_BUILTIN,
     endpoint,
     clusterName: 'prod',
     tokenSecret: { name: 'token' },
     caSecret: { name: 'ca' },
   };
   const objects = await renderWith('values-remote.yaml', { collector });
-  const [relayPort, metricsPort] = await freePorts(2);
-  const local = (text: string): string =>
-    text
-      .replaceAll(/\/(var\/log\/pods|config|secrets\/[\w-]+)\//g, `${directory}/`)
-      .replaceAll('4319', String(relayPort));
-  const config = local(get(objects, 'ConfigMap', `${NAME}-collector`).data['config.yaml']);
-  await writeFile(join(directory, 'config.yaml'), withoutKubernetes(config, directory, metricsPort));
-  const [main, relay] = get(objects, 'DaemonSet', `${NAME}-collector`).spec.template.spec.containers;
-  const children = new Set<ChildProcess>();
   let output = '';
-  const start = (program: string, args: string[]): ChildProcess => {
-    const child = spawn(program, args, {
-      env: { NODE_NAME: 'node-1', POD_NAME: 'x' },
-      stdio: ['ignore', 'ignore', 'pipe'],
-    });
-    guardChild(child);
-    child.stderr.on('data', (chunk) => {
-      output += chunk;
-    });
-    children.add(child);
-    return child;
+  const onOutput = (text: string) => {
+    output += text;
   };
-  const stop = async (child?: ChildProcess) => child?.kill('SIGKILL') && (await once(child, 'close'));
-  t.after(() => Promise.all([...children].map(stop)));
-  start(await buildCollector(), main.args.map(local));
-  let relaying: ChildProcess | undefined;
+  const pod = await localPod(objects, 'collector', { directory, onOutput });
+  t.after(() => pod.stop('SIGKILL'));
+  if (!IS_BUILTIN) pod.start(['collector']);
+  const sending = IS_BUILTIN ? 'collector' : 'relay';
+  const sumOf = async (metric: string) => (await pod.samples(metric)).reduce((sum, value) => sum + value, 0);
   return {
-    async sendTo(url: string): Promise<void> {
-      await stop(relaying);
-      const args = relay.args.map((arg) => (arg === endpoint ? url : local(arg)));
-      relaying = start(process.execPath, [...relay.command.slice(1, -1), programFile('relay'), ...args]);
+    /** Kills the container that knows the endpoint, and starts it with another. */
+    async sendTo(url: string, proxy = ''): Promise<void> {
+      await pod.stop('SIGKILL', [sending]);
+      if (IS_BUILTIN) {
+        const settings = JSON.parse(await readFile(pod.configFile, 'utf8'));
+        await writeFile(pod.configFile, JSON.stringify({ ...settings, endpoint: url, proxy }));
+      } else {
+        const { words } = pod.commands.get(sending);
+        words[words.findIndex((word) => word.startsWith('https:'))] = url;
+      }
+      pod.start([sending]);
     },
-    /** The number of lines that the Collector has read and queued. */
-    async accepted(): Promise<number> {
-      const ask = () => fetch(`http://127.0.0.1:${metricsPort}/metrics`).catch(() => null);
-      const text = await (await eventually('the Collector has started', ask, WAIT_MS)).text();
-      const samples = text.matchAll(/^otelcol_receiver_accepted_log_records\S*\{.*remote-pods.*} (\S+)$/gm);
-      return samples.reduce((sum, [, value]) => sum + Number(value), 0);
+    /** Resolves once the lines that `print` writes are in the queue, and with their bytes. */
+    async queues(count: number, print: () => Promise<number>): Promise<number> {
+      const metric = IS_BUILTIN
+        ? 'otelcol_exporter_queue_size'
+        : 'otelcol_receiver_accepted_log_records(?=.*remote-pods)';
+      const before = await sumOf(metric);
+      const bytes = await print();
+      const isQueued = async () =>
+        (await sumOf(metric)) >= before + (IS_BUILTIN ? bytes : count) &&
+        (await sumOf('otelcol_fileconsumer_reading_files')) === 0;
+      await eventually('the lines are queued', isQueued, WAIT_MS);
+      return bytes;
     },
-    /** Resolves once the Collector logs this from now on. */
+    /** Resolves once the collector logs this from now on. */
     logs(message: RegExp): Promise<boolean> {
       const from = output.length;
       const hasLogged = async (): Promise<boolean> => message.test(output.slice(from));
-      return eventually(`the Collector logs ${message}`, hasLogged, WAIT_MS).catch((error) => {
+      return eventually(`the collector logs ${message}`, hasLogged, WAIT_MS).catch((error) => {
         t.diagnostic(output.slice(-2000));
         throw error;
       });
@@ -118,7 +114,7 @@ test('a remote node sends each line once and in order through faults', async (t)
     ({ id, api }) => `server ${id} ${new URL(api).host} check inter 200ms fall 1 rise 1`,
   );
   await using link = await startLink(directory, '127.0.0.1', ['option httpchk GET /leaderz', ...servers]);
-  const [tokenFile, caFile, podDirectory] = ['token', 'ca.crt', 'shop_db-0_0a-1b/db'].map((name) =>
+  const [tokenFile, caFile, podDirectory] = ['token', 'ca.crt', 'pods/shop_db-0_0a-1b/db'].map((name) =>
     join(directory, name),
   );
   await mkdir(podDirectory, { recursive: true });
@@ -180,7 +176,7 @@ test('a remote node sends each line once and in order through faults', async (t)
   await t.test('a wrong address is named, and loses nothing', async () => {
     await node.sendTo(`${link.url}/wrong`);
     await print(100);
-    await node.logs(/not-a-logger: \S+\/wrong\/v1\/logs responded with status 404/);
+    await node.logs(/\/wrong\/v1\/logs responded with status 404, but not as a logger/);
     await node.sendTo(`https://127.0.0.1:${(await freePorts(1))[0]}`);
     await node.logs(/unreachable: .*ECONNREFUSED/);
     assert.equal(await heardSeconds(), 0);
@@ -236,17 +232,32 @@ test('a remote node sends each line once and in order through faults', async (t)
     assert.equal(time, Date.parse(JSON.parse(printed.at(-1)).time));
   });
 
+  await t.test(
+    'an HTTP proxy that is down is named, and then carries the lines',
+    ONLY_BUILTIN,
+    async (step) => {
+      const [port] = await freePorts(1);
+      await node.sendTo(link.url, `http://127.0.0.1:${port}`);
+      await print(100);
+      await node.logs(new RegExp(`ECONNREFUSED 127.0.0.1:${port}`));
+      const asked: string[] = [];
+      const proxy = createServer().on('connect', ({ url }, socket) => {
+        asked.push(url);
+        socket.write('HTTP/1.1 200 OK\r\n\r\n');
+        pipeline(socket, connect(Number(new URL(link.url).port), '127.0.0.1'), socket, () => {});
+      });
+      step.after(() => proxy.close());
+      proxy.listen(port, '127.0.0.1');
+      await assertStored();
+      assert.deepEqual(new Set(asked), new Set([new URL(link.url).host]));
+    },
+  );
+
   await t.test('a backlog is sent with 100 ms of added latency', async (step) => {
     // The queue is filled first, so that the rate is that of the requests, and not that of reading the file.
     await node.sendTo(`${link.url}/wrong`);
     const [from, count] = [stored.length, Number(REMOTE_BACKLOG_LINES)];
-    const accepted = await node.accepted();
-    const bytes = await print(count);
-    await eventually(
-      'the lines are queued',
-      async () => (await node.accepted()) >= accepted + count,
-      WAIT_MS,
-    );
+    const bytes = await node.queues(count, () => print(count));
     link.latencyMs = 100;
     await node.sendTo(link.url);
     await assertStored();

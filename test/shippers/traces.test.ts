@@ -1,7 +1,9 @@
-// The chart's Collector joins a stack trace with the line that reports it.
+// The collector joins a stack trace with the line that reports it.
+
 import assert from 'node:assert/strict';
 import { readdir, readFile } from 'node:fs/promises';
 import { test } from 'node:test';
+import { IS_BUILTIN } from '../support/collector-pod.ts';
 import { sharedConsul } from '../support/consul.ts';
 import { eventually } from '../support/eventually.ts';
 import { allWritten, linesOf, numbered, setUp, TIME, textOf, timeAt, written } from './collector-node.ts';
@@ -70,8 +72,9 @@ test('stack traces join their error, and other lines stay apart', async (t) => {
     for (const [pod, records] of expected)
       await t.test(`${pod}, ${way}`, async () => {
         const stored = await storedBeforeStop(node, `${way}-${pod}`, records);
-        // A crash loses its place if more lines follow in its batch, as LAST_LINES do.
-        if (CRASH.test(records.at(-1))) assert.deepEqual(stored.toSorted(), records.toSorted());
+        // In the OpenTelemetry Collector, a crash loses its place if more lines follow in its batch, as LAST_LINES do.
+        if (!IS_BUILTIN && CRASH.test(records.at(-1)))
+          assert.deepEqual(stored.toSorted(), records.toSorted());
         else assert.deepEqual(stored, records);
       });
   assert.equal((await node.search('pods', 'pod:=mixed-python level:error KeyError')).length, 3);

@@ -8,7 +8,8 @@ import { commandOf, runsOf } from '../../../scripts/tiers.ts';
 
 const { scripts } = JSON.parse(readFileSync('package.json', 'utf8'));
 
-const filesRunBy = (tier) => runsOf(tier).flatMap(({ suite, flags }) => filesOf(SUITES[suite], flags));
+const filesIn = (runs) => runs.flatMap(({ suite, flags }) => filesOf(SUITES[suite], flags));
+const filesRunBy = (tier) => filesIn(runsOf(tier));
 function missing(wanted, tier) {
   const run = new Set(filesRunBy(tier));
   return wanted.filter((file) => !run.has(file));
@@ -40,7 +41,9 @@ test('`npm test` is a tier by itself, and needs only Node', () => {
 
 test('only the models of search run twice, in a short and a long form', () => {
   for (const tier of ['landing', 'release']) {
-    const twice = filesRunBy(tier).filter((file, at, files) => files.indexOf(file) !== at);
+    // That suite runs files of `shippers` with the other collector.
+    const runs = runsOf(tier).filter(({ suite }) => suite !== 'opentelemetry');
+    const twice = filesIn(runs).filter((file, at, files) => files.indexOf(file) !== at);
     assert.deepEqual(twice.sort(), globSync(SEARCH_MODELS).sort());
   }
 });
