@@ -24,7 +24,7 @@ import { overload } from './overload.ts';
 import { writeSection } from './page.ts';
 import { partitions } from './partitions.ts';
 import { capacity } from './pods/capacity.ts';
-import { collector } from './pods/collector.ts';
+import { collector } from './pods/collector/work.ts';
 import { tableExport } from './pods/export.ts';
 import { growth } from './pods/growth.ts';
 import { history } from './pods/history.ts';

@@ -27,7 +27,7 @@ const USAGE = `usage: npm run bench -- WORK [--json] [flags]
   silent      [--megabytes N] [--topics N] [--seconds N] [--runs N] [--memory MIB]   1,000 living namespaces and N silent ones, against 40,
                                                              beside consumers, backups and searches; needs Java and Python
   trouble     [--megabytes N] [--logs FOLDER]                the list of workloads in trouble, with N MB in two hours and with a tenth
-  collector   [--megabytes N] [--seconds N] [--logs DIR]     a node's collector beside a bare one; builds for minutes, once
+  collector   [--megabytes N] [--seconds N] [--logs DIR]     both collectors' cost, and their fairness in a flood; builds for minutes, once
   export      [--megabytes N] [--logs FOLDER]                their export from a bucket to Parquet, by one worker and by two
   arrival     [--megabytes N] [--only pino,pods]             the disk that lines take if they arrive in small pieces
   packing     [--mebibytes N]                                bytes written twice when a tenth of the log is kept

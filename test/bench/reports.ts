@@ -15,7 +15,7 @@ import { median, type Quantiles, round } from './numbers.ts';
 import type { OverloadResult } from './overload.ts';
 import type { PartitionsResult } from './partitions.ts';
 import { capacityReport } from './pods/capacity.ts';
-import { collectorReport } from './pods/collector.ts';
+import { collectorReport } from './pods/collector/work.ts';
 import { exportReport } from './pods/export.ts';
 import { growthReport } from './pods/growth.ts';
 import { historyReport } from './pods/history.ts';
