@@ -7,6 +7,7 @@ import { PodStates } from '../../src/events/states.ts';
 import { PeerNotes } from '../../src/logger/agreements/peer-notes.ts';
 import { PlacementKeeper } from '../../src/logger/placement/keeper.ts';
 import { eventually } from '../support/eventually.ts';
+import { PodStory, storyRequestOf } from '../support/pod-story.ts';
 import { release } from '../support/releases.ts';
 import { S3Server } from '../support/s3-server.ts';
 import { filesOf, rowsOf, valuesIn } from '../support/table-rows.ts';
@@ -210,12 +211,13 @@ test('the data of 0.9.0', async (t) => {
 
   async function assertSearches(): Promise<void> {
     for (const { path, values } of searches) assert.deepEqual(await valuesAt(path), values, path);
-    for (const { path, total } of counts) {
+    for (const [at, { path, total }] of counts.entries()) {
       const counted = await eventually(`the index answers ${path}`, async () => {
         const [answer] = await call(`GET ${path}`);
         return answer.readBytes === 0 && answer;
       });
-      assert.equal(counted.total, total, path);
+      // The archive has only the number of lines searched. Of those, 20 have failed and 100 have a path.
+      assert.deepEqual([counted.total, counted.matches], [total, [20, 100][at]], path);
     }
   }
 
@@ -232,5 +234,48 @@ test('the data of 0.9.0', async (t) => {
     const look = await placementOf({ PeerNotes, PlacementKeeper }, logger.dataDir, endMs);
     // The stored history has two of the three evictions that are allowed.
     assert.deepEqual(await look('aac', 300), { evicted: ['logger-1'], critical: ['a'] });
+  });
+});
+
+test('the data of 0.10.0', async (t) => {
+  const s3 = await S3Server.shared();
+  const { archive, bucketUrl, logger, directory, call, start, collectRemote, valuesAt } =
+    await installationOf(t, TODAY, s3, '0.10.0');
+  unpack(archive, directory);
+  const { endMs, searches, counts, lastRequest } = JSON.parse(
+    await readFile(join(directory, 'contents.json'), 'utf8'),
+  );
+  await upload(s3, directory, bucketUrl, bucketUrl);
+  await start(endMs + MINUTE_MS);
+  const laterLines = () => valuesAt('search?topic=remote-pods.prod.*&q=cluster:prod+later');
+
+  async function assertSearches(): Promise<void> {
+    for (const { path, values } of searches) assert.deepEqual(await valuesAt(path), values, path);
+    for (const { path, matches } of counts)
+      assert.equal((await call(`GET ${path}`))[0].matches, matches, path);
+  }
+
+  await t.test('corrected pairs and levels are found, and the index counts them', async () => {
+    await assertSearches();
+    for (const { path } of counts)
+      await eventually(
+        `the index answers ${path}`,
+        async () => (await call(`GET ${path}`))[0].readBytes === 0,
+      );
+    await assertSearches();
+  });
+
+  await t.test('its remote cluster continues, and a repeated request is not stored again', async () => {
+    await collectRemote(lastRequest);
+    await collectRemote(JSON.parse(storyRequestOf(new PodStory('cart', endMs).writes(0, 'later').lines)));
+    assert.deepEqual(await laterLines(), ['later']);
+    await assertSearches();
+  });
+
+  await t.test('the upgrade can be rolled back', async () => {
+    await logger.terminate();
+    await start(endMs + 10 * MINUTE_MS, (await release('ba114533')).logger);
+    assert.deepEqual(await laterLines(), ['later']);
+    await assertSearches();
   });
 });

@@ -252,6 +252,30 @@ const CALLS_SINCE_0_9: readonly Call[] = [
   [`GET /api/v1/search/stats?topic=pods*&field=took&by=status&q=${TOOK}`],
 ];
 
+const ORDERED = new PodStory('orders', Date.now()).writes(
+  0,
+  'stored Order(id=7, city=oslo)',
+  "KeyError: 'CHF'",
+);
+const MANY_GROUPS = Array.from({ length: 33 }, (_, at) => `(?<g${at}>o?)`).join('');
+
+const CALLS_SINCE_0_10: readonly Call[] = [
+  [
+    'PUT /api/v1/topics/remote-pods.prod',
+    { settings: { 'otlp.format': 'line', 'budget.bytes': 64 * 1024 * 1024 } },
+  ],
+  [
+    'POST /v1/logs',
+    JSON.parse(storyRequestOf(ORDERED.lines)),
+    { 'dlog-topic': 'remote-pods.prod.{namespace}' },
+  ],
+  ['GET /api/v1/topics/remote-pods.prod.shop'],
+  ['GET /api/v1/search?topic=remote-pods.*&q=city:=oslo&fields=true'],
+  ['GET /api/v1/search?topic=remote-pods.*&q=level:error'],
+  [`GET /api/v1/search?topic=remote-pods.*&q=${encodeURIComponent(`/stored${MANY_GROUPS}/`)}`],
+  ['GET /api/v1/search/trouble?topic=pods*&topic=remote-pods.*&q=cluster:*'],
+];
+
 async function answerTo(api: string, [call, body, headers]: Call, name: string): Promise<string[]> {
   const [method = '', path] = call.split(' ');
   const sent =
@@ -301,6 +325,8 @@ const COMMANDS = [
   'raise-format 9 --yes',
   'logs -n shop --exclude-pod ledger',
   String.raw`stats -n shop /(?<took>\d+)ms/ --field took --by status`,
+  'logs --from-cluster prod -n shop',
+  'trouble -A',
 ];
 
 /**
@@ -363,6 +389,7 @@ export async function servedBy(
     ...since('d237e23e', CALLS_SINCE_0_7),
     ...since('42ef1807', CALLS_SINCE_0_8),
     ...since('ad96d2f7', CALLS_SINCE_0_9),
+    ...since('ba114533', CALLS_SINCE_0_10),
   ];
   const loggers = await Loggers.start(owner, {
     consulUrls,

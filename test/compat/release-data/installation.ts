@@ -1,4 +1,4 @@
-// 0.7.0 to 0.9.0 have no format of their own, but store more in format 9. This is what the writers of their archives share with
+// 0.7.0 to 0.10.0 have no format of their own, but store more in format 9. This is what the writers of their archives share with
 // release-data.test.ts.
 import assert from 'node:assert/strict';
 import { mkdir, writeFile } from 'node:fs/promises';
@@ -10,7 +10,11 @@ import { BUCKET, type S3Server } from '../../support/s3-server.ts';
 import { CLUSTER } from '../contents.ts';
 import type { Version } from '../versions.ts';
 
-const TOKENS = { admin: 'the-token-of-the-admin', team: 'the-token-of-the-team' };
+const TOKENS = {
+  admin: 'the-token-of-the-admin',
+  team: 'the-token-of-the-team',
+  prod: 'the-token-of-the-cluster',
+};
 
 /** One logger that has not started, for the archive of the version `writer`. The team may read every topic but `pods.bank`. */
 export async function installationOf(owner: Owner, version: Version, s3: S3Server, writer: string) {
@@ -25,8 +29,11 @@ export async function installationOf(owner: Owner, version: Version, s3: S3Serve
   });
   const [logger] = loggers.all;
   const directory = dirname(logger.dataDir);
-  const [tokens, clocks, table] = ['tokens', 'clocks', 'table'].map((name) => join(directory, name));
-  for (const folder of [tokens, clocks]) await mkdir(folder);
+  const [tokens, remote, clocks, table] = ['tokens', 'remote', 'clocks', 'table'].map((name) =>
+    join(directory, name),
+  );
+  for (const folder of [tokens, remote, clocks]) await mkdir(folder);
+  await writeFile(join(remote, 'prod'), TOKENS.prod);
   for (const role of ['read', 'produce', 'operate']) await writeFile(join(tokens, role), TOKENS.admin);
   await writeFile(
     join(tokens, 'read.team'),
@@ -67,11 +74,21 @@ export async function installationOf(owner: Owner, version: Version, s3: S3Serve
     dlog,
     async start(nowMs: number, main?: string) {
       await writeFile(join(clocks, logger.id), String(nowMs - Date.now()));
-      logger.start(main, { DLOG_API_TOKENS_DIR: tokens, TEST_CLOCKS: clocks });
+      logger.start(main, {
+        DLOG_API_TOKENS_DIR: tokens,
+        DLOG_REMOTE_TOKENS_DIR: remote,
+        TEST_CLOCKS: clocks,
+      });
       await loggers.inSync();
     },
     collect: (request: object) =>
       call('POST /v1/logs', request, { 'dlog-topic': 'pods.{namespace}', 'dlog-sender': 'node-1' }),
+    collectRemote: (request: object) =>
+      call('POST /v1/logs', request, {
+        as: 'prod',
+        'dlog-topic': 'remote-pods.prod.{namespace}',
+        'dlog-sender': 'node-1',
+      }),
     valuesAt: async (path: string, as = 'admin') =>
       (await call(`GET ${path}`, undefined, { as })).flatMap(({ value }) => value ?? []),
     async exportTable(main?: string, topics = ['orders', 'users']) {
