@@ -153,7 +153,14 @@ export function problemOf(error: LoggerError): Problem {
   };
 }
 
-export const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));
+export function messageOf(error: unknown): string {
+  // When every address of a host name fails, Node.js reports them in an error without a message.
+  if (error instanceof AggregateError && error.message === '') return error.errors.map(messageOf).join(', ');
+  return error instanceof Error ? error.message : String(error);
+}
+
+/** The statuses of refusals that say nothing against the body: they end once a token is accepted, a topic exists, or a fault is over. */
+export const CURABLE_STATUSES: readonly number[] = [401, 403, 404, 408, 500];
 
 /** Whether an error code of Node.js or OpenSSL means that a certificate was not accepted. */
 export const isCertificateError = (code: string): boolean =>

@@ -3,6 +3,7 @@
 import { once } from 'node:events';
 import { createInterface } from 'node:readline/promises';
 import { unknownVariables } from '../config.ts';
+import { reachDistantServers } from '../lib/distant-servers.ts';
 import { endRequests } from '../lib/signals.ts';
 import { printableLines } from '../lib/text.ts';
 import { parseArguments } from './arguments.ts';
@@ -18,6 +19,7 @@ const args = process.argv.slice(2);
 const parse = () => parseArguments(args, process.env, process.argv[1]?.endsWith('kubectl-dlog'));
 
 async function main(): Promise<number> {
+  reachDistantServers();
   const ending = new AbortController();
   const onSignal = endRequests<NodeJS.Signals>(
     (signal) => {

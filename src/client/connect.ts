@@ -5,6 +5,7 @@ import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { buildConnector } from 'undici';
 import { Deadline } from '../lib/deadline.ts';
+import { lookupInOrder, watchAttempts } from '../lib/distant-servers.ts';
 import type { Access, Dial } from './settings.ts';
 
 /** The connection failed, so the request was never sent. */
@@ -66,7 +67,12 @@ function connectorOf({ ca }: Access): Connector {
     if (made === null || made.ca !== now)
       made = {
         ca: now,
-        connect: buildConnector({ timeout: 0, allowH2: false, ...(now !== undefined && { ca: now }) }),
+        connect: buildConnector({
+          timeout: 0,
+          allowH2: false,
+          lookup: lookupInOrder,
+          ...(now !== undefined && { ca: now }),
+        }),
       };
     return made.connect;
   };
@@ -80,7 +86,8 @@ function connectWithin(connector: Connector, timeout: ConnectTimeout): buildConn
       ended(error === null);
       if (error === null) callback(null, connected);
       else callback(new ConnectError(`no connection to ${where}: ${error.message}`, { cause: error }), null);
-    }) as unknown as { destroy(error: Error): void };
+    }) as unknown as Socket;
+    watchAttempts(socket);
     const ended = timeout.start((error) => socket.destroy(error));
   };
 }

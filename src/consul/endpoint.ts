@@ -150,7 +150,7 @@ export class ConsulEndpoint {
     if ((error as { isCodec?: boolean }).isCodec) return fail('malformed', messageOf(error), true);
     const distrust = distrustOf(error);
     if (distrust !== null) return fail('unreachable', `its certificate is not trusted: ${distrust}`, false);
-    if (neverConnected(error)) return fail('unreachable', messageOf(error) || 'no connection', false);
+    if (neverConnected(error)) return fail('unreachable', messageOf(error), false);
     return fail('broken', messageOf(error), true);
   }
 

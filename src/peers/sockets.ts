@@ -8,6 +8,7 @@ import { connect, createServer, isIP, type LookupFunction, type Server, type Soc
 import type { TLSSocket, Server as TlsServer } from 'node:tls';
 import type { HostPort } from '../lib/addresses.ts';
 import { Deadline } from '../lib/deadline.ts';
+import { inConnectOrder, watchAttempts } from '../lib/distant-servers.ts';
 import { CONNECT_TIMEOUT_MS, CONNECTIONS_MAX, HANDSHAKE_TIMEOUT_MS, RESOLVE_TIMEOUT_MS } from './limits.ts';
 import type { TlsMaterial } from './types.ts';
 
@@ -47,7 +48,7 @@ export function dial(
         if (socket.destroyed) return;
         limit(CONNECT_TIMEOUT_MS, 'connection');
         const [first] = addresses ?? [];
-        if (error !== null || options.all) answer(error, addresses);
+        if (error !== null || options.all) answer(error, addresses && inConnectOrder(name, addresses));
         else if (first === undefined) answer(new Error(`${name} has no address`), []);
         else answer(null, first.address, first.family);
       });
@@ -56,6 +57,8 @@ export function dial(
       tls === null
         ? connect({ host, port, lookup })
         : nodeTls().connect({ host, port, lookup, ...TLS_OPTIONS, ...tls });
+    // The heartbeat thread dials too, where `reachDistantServers` does not apply.
+    watchAttempts(socket);
     const limit = (timeoutMs: number, what: string): void => {
       deadline?.clear();
       deadline = new Deadline(timeoutMs, () =>

@@ -5,6 +5,7 @@ import { readFileSync } from 'node:fs';
 import type { ReadStream } from 'node:tty';
 import { ConfigError } from '../config.ts';
 import { messageOf } from '../errors.ts';
+import { reachDistantServers } from '../lib/distant-servers.ts';
 import { EXIT_SOFTWARE } from '../lib/program.ts';
 import { endRequests } from '../lib/signals.ts';
 import { jsonLine, printableLines } from '../lib/text.ts';
@@ -26,6 +27,7 @@ const flags = defineFlags()
 await run(flags.parse().opts<StackFlags>());
 
 async function run(flags: StackFlags): Promise<void> {
+  reachDistantServers();
   const keys = !flags.json && isInteractive();
   const { emit, help } = output(flags, keys);
   const stack = new Stack(flags, emit);
