@@ -1,4 +1,4 @@
-// Passes the Collector's requests to the loggers of another cluster, and turns every response that is not a logger's into 503.
+// Passes the Collector's requests to the loggers of another cluster, and turns every response into 503 unless a logger has judged the body.
 //
 // The Collector discards a request after any error status except 429, 502, 503 and 504, and has no setting that changes this (0.165,
 // `isRetryableStatusCode` in otlphttpexporter/otlp.go). The loggers avoid those statuses, but a proxy on the way does not: it responds
@@ -8,7 +8,7 @@ import { readFile } from 'node:fs/promises';
 import { createServer, request as httpRequest, type IncomingMessage, type Server } from 'node:http';
 import { request as httpsRequest } from 'node:https';
 import type { Readable } from 'node:stream';
-import { isCertificateError, messageOf } from '../errors.ts';
+import { CURABLE_STATUSES, isCertificateError, messageOf } from '../errors.ts';
 import { BODY_MAX_BYTES } from '../limits.ts';
 
 export interface RelayOptions {
@@ -82,13 +82,18 @@ async function pass(
   outgoing.on('error', () => {});
   const [response] = (await once(outgoing.end(body), 'response')) as [IncomingMessage];
   const { statusCode: status = 0 } = response;
-  if (isFromLogger(response))
+  if (isFromLogger(response) && !CURABLE_STATUSES.includes(status))
     return {
       status,
       retryAfter: response.headers['retry-after'],
       body: await bodyOf(response, ANSWER_MAX_BYTES),
     };
   outgoing.destroy();
+  // A logger would have responded with 503 if Dlog-Retry-Refusals had reached it.
+  if (isFromLogger(response))
+    return retryLater(
+      `headers-removed: ${url} responded with status ${status}, ${response.headers['dlog-error']}: let the proxy pass the Dlog-* headers`,
+    );
   return retryLater(
     `not-a-logger: ${url} responded with status ${status}, but not as a logger: ${adviceFor(status)}`,
   );

@@ -3,7 +3,7 @@
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { JSON_TYPE, jsonOf, LINES_RESULT, type LinesResult, NDJSON } from '../../contract/index.ts';
 import { remoteTopicOf } from '../../contract/rbac.ts';
-import { type ErrorCode, LoggerError } from '../../errors.ts';
+import { CURABLE_STATUSES, type ErrorCode, LoggerError } from '../../errors.ts';
 import { otlpBodyBytes } from '../bounds.ts';
 import { type ApiContext, LOKI_OTLP_ROUTE, OTLP_ROUTE } from '../context.ts';
 import { PUSHING, TENANT_PARAMETER, tenantOf } from '../loki/parameters.ts';
@@ -126,9 +126,6 @@ const inTopicHeader: Rule['topics'] = ({ headers }, defaultTopic) => {
   const parent = topic.slice(0, -BY_NAMESPACE.length);
   return topic.endsWith(BY_NAMESPACE) ? named(`${parent}.*`, parent) : named(topic);
 };
-
-/** Refusals that say nothing against the body: they end once a token is accepted, a topic exists, or a fault is over. */
-const CURABLE_STATUSES: readonly number[] = [401, 403, 404, 408, 500];
 
 /** OTLP's clients drop their records after most statuses, 507 included, but repeat them after 503. */
 function otlpStatusOf(status: number, code: ErrorCode, { headers }: FastifyRequest): number {
