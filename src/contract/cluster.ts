@@ -57,6 +57,7 @@ export const WARNING_CODES = [
   'restore-blocked',
   'node-silent',
   'majority-on-one-node',
+  'remote-token-invalid',
 ] as const;
 export type WarningCode = (typeof WARNING_CODES)[number];
 

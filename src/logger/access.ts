@@ -7,9 +7,17 @@ import { connectReviewer } from '../kubernetes/index.ts';
 import { isLoopback } from '../lib/addresses.ts';
 import { realClock } from '../lib/clock.ts';
 import { RateLimitedLog } from '../lib/rate-limited-log.ts';
-import { followSetting, Reviews, readTokens, Tokens } from '../security/index.ts';
+import {
+  followSetting,
+  type RemoteTokens,
+  Reviews,
+  readRemoteTokens,
+  readTokens,
+  Tokens,
+} from '../security/index.ts';
 import type { Service } from '../service/index.ts';
 import type { LoggerContext } from './cluster.ts';
+import type { Check } from './health/checks.ts';
 import { kubernetesHooks } from './metrics/metrics.ts';
 
 /** Null if no tokens are required. */
@@ -29,18 +37,49 @@ export async function accessOf(
   };
 }
 
-async function tokensOf({ config, out }: LoggerContext, stack: AsyncDisposableStack): Promise<() => Tokens> {
+/** The two directories are followed separately, so that a bad file in one does not keep a revoked token of the other valid. */
+async function tokensOf(
+  { config, out, health }: LoggerContext,
+  stack: AsyncDisposableStack,
+): Promise<() => Tokens> {
   const none = new Tokens([]);
   if (config.apiTokensDir === '') return () => none;
-  const read = (last: Tokens | null) => readTokens(config.apiTokensDir, last, config.remoteTokensDir);
-  const tokens = await followSetting(read, {
-    variable: `DLOG_API_TOKENS_DIR${config.remoteTokensDir && ' or DLOG_REMOTE_TOKENS_DIR'}`,
+  const local = await followSetting((last: Tokens | null) => readTokens(config.apiTokensDir, last), {
+    variable: 'DLOG_API_TOKENS_DIR',
     what: 'API tokens',
     log: out,
   });
-  stack.defer(() => tokens.stop());
-  return () => tokens.current;
+  stack.defer(() => local.stop());
+  if (config.remoteTokensDir === '') return () => local.current;
+  const read = (last: RemoteTokens | null) => readRemoteTokens(config.remoteTokensDir, last);
+  const remote = await followSetting(read, {
+    variable: 'DLOG_REMOTE_TOKENS_DIR',
+    what: 'Tokens of remote clusters',
+    log: out,
+  });
+  stack.defer(() => remote.stop());
+  const join = () => ({
+    local: local.current,
+    remote: remote.current,
+    all: local.current.withRemote(remote.current),
+  });
+  let joined = join();
+  const tokens = (): Tokens => {
+    if (joined.local !== local.current || joined.remote !== remote.current) joined = join();
+    return joined.all;
+  };
+  health.add(remoteTokensCheck(tokens));
+  return tokens;
 }
+
+const remoteTokensCheck = (tokens: () => Tokens): Check => ({
+  code: 'remote-token-invalid',
+  runbook: 'remote-cluster-silent.md',
+  find() {
+    const { problems } = tokens();
+    return problems.length === 0 ? null : `Tokens of remote clusters are refused: ${problems.join('; ')}`;
+  },
+});
 
 async function reviewsOf(
   { config, out, metrics, opened }: LoggerContext,

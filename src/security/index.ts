@@ -23,5 +23,6 @@ export {
   selects,
 } from './permissions.ts';
 export { inOrder } from './preparing.ts';
+export { readRemoteTokens } from './remote-tokens.ts';
 export { Reviews } from './reviews.ts';
-export { readToken, readTokens, Tokens, tokenWith } from './tokens.ts';
+export { type RemoteTokens, readToken, readTokens, Tokens, tokenWith } from './tokens.ts';

@@ -1,17 +1,16 @@
 // Bearer tokens of the HTTP API. They are in a directory, which can be a mounted Secret, with one or more files per role, such as
 // `read`, `read.grafana` and `read.backup`, and one token per line, perhaps with limits (permissions.ts).
 // A token in a file `proxy` has no permissions by that, but may name a user (identify.ts).
-// The tokens of remote clusters have a second directory, with one file per cluster. Loggers of 0.9.0 cannot enforce the cluster of a
-// line, and do not read that directory, so they refuse these tokens.
+// The tokens of remote clusters have a second directory (remote-tokens.ts).
 // To rotate a token, add the new one, change its users, and remove the old one.
 // Only digests are kept in memory, and only they are compared, so the time of a lookup reveals nothing about a token.
 import { hash } from 'node:crypto';
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { CLUSTER_NAME, remoteTopicOf } from '../contract/rbac.ts';
+import { remoteTopicOf } from '../contract/rbac.ts';
 import { type AccessRole, type Grant, limitsIn, Permissions, ROLES } from './permissions.ts';
 
-const MAX_TOKENS = 256;
+export const MAX_TOKENS = 256;
 const MAX_FILE_BYTES = 64 * 1024;
 /** The syntax of RFC 6750, 2.1. The minimum length prevents guessing. */
 const TOKEN = /^[A-Za-z0-9\-._~+/]+=*$/;
@@ -30,7 +29,7 @@ export interface ProxyHeaders {
 }
 
 /** A line of a file. `holder` is the file's suffix. */
-type Granted = { readonly token: string; readonly holder?: string; readonly cluster?: string } & (
+type Granted = { readonly token: string; readonly holder?: string } & (
   | Grant
   | { readonly proxy: ProxyHeaders }
 );
@@ -43,15 +42,29 @@ export interface FileToken {
   readonly cluster: string | undefined;
 }
 
+export interface RemoteTokens {
+  /** By cluster. A cluster with a bad file has none. */
+  readonly digests: ReadonlyMap<string, readonly string[]>;
+  readonly problems: readonly string[];
+}
+
+function remoteTokenOf(cluster: string): FileToken {
+  const topics = [remoteTopicOf(cluster), `${remoteTopicOf(cluster)}.*`];
+  const permissions = new Permissions([{ role: 'produce', topics }]);
+  return { name: `token:remote-${cluster}`, permissions, proxy: null, cluster };
+}
+
 export const digestOf = (token: string): string => hash('sha256', token, 'base64');
 
 export class Tokens {
   /** By digest. */
   readonly #known = new Map<string, FileToken>();
-  /** Differs between sets of tokens, and does not reveal them. */
+  /** Differs between sets of local tokens, and does not reveal them. */
   readonly fingerprint: string;
-  /** The remote clusters that have a token. */
-  readonly clusters: readonly string[];
+  /** The remote clusters that have a file. */
+  readonly clusters: string[] = [];
+  /** Why tokens of remote clusters are refused. */
+  readonly problems: string[] = [];
 
   /** The same token may have several grants, which add up. */
   constructor(tokens: readonly Granted[]) {
@@ -61,10 +74,24 @@ export class Tokens {
         name: `token:${[...new Set(own.map(({ holder }) => holder))].join()}`,
         permissions: new Permissions(own.filter((line) => 'role' in line)),
         proxy: own.find((line) => 'proxy' in line)?.proxy ?? null,
-        cluster: own[0]?.cluster,
+        cluster: undefined,
       });
-    this.clusters = [...new Set(lines.flatMap(({ cluster }) => cluster ?? []))];
     this.fingerprint = digestOf([...new Set(lines.map((line) => JSON.stringify(line)))].sort().join('\n'));
+  }
+
+  /** These tokens and those of remote clusters. A token that two files contain identifies no remote cluster. */
+  withRemote({ digests, problems }: RemoteTokens): Tokens {
+    const all = new Tokens([]);
+    for (const [digest, token] of this.#known) all.#known.set(digest, token);
+    all.clusters.push(...digests.keys());
+    all.problems.push(...problems);
+    const listed = [...this.#known.keys(), ...[...digests.values()].flat()];
+    const isUnique = (digest: string): boolean => listed.indexOf(digest) === listed.lastIndexOf(digest);
+    for (const [cluster, own] of digests) {
+      for (const digest of own.filter(isUnique)) all.#known.set(digest, remoteTokenOf(cluster));
+      if (!own.every(isUnique)) all.problems.push(`${cluster} has a token that another file contains too`);
+    }
+    return all;
   }
 
   get size(): number {
@@ -82,14 +109,8 @@ export class Tokens {
 }
 
 /** Reads a directory of tokens. Errors name the file and line, but no token. Returns `last` if nothing has changed. */
-export async function readTokens(
-  directory: string,
-  last: Tokens | null = null,
-  remoteDirectory = '',
-): Promise<Tokens> {
-  const local = await grantedIn(directory);
-  const remote = remoteDirectory === '' ? [] : await remoteGrantedIn(remoteDirectory, local);
-  const read = new Tokens([...local, ...remote]);
+export async function readTokens(directory: string, last: Tokens | null = null): Promise<Tokens> {
+  const read = new Tokens(await grantedIn(directory));
   return last !== null && last.fingerprint === read.fingerprint ? last : read;
 }
 
@@ -104,27 +125,8 @@ export async function tokenWith(roles: readonly AccessRole[], directory: string)
 }
 
 /** Kubernetes keeps versions of the files in the same directory, with names that begin with two dots. */
-const filesIn = async (directory: string): Promise<string[]> =>
+export const filesIn = async (directory: string): Promise<string[]> =>
   (await readdir(directory)).filter((name) => !name.startsWith('.')).sort();
-
-async function remoteGrantedIn(directory: string, local: readonly Granted[]): Promise<Granted[]> {
-  const tokens: Granted[] = [];
-  const alone = (words: readonly string[]): object | string =>
-    words.length === 0 ? {} : "nothing may follow a remote cluster's token";
-  for (const cluster of await filesIn(directory)) {
-    const file = join(directory, cluster);
-    if (!CLUSTER_NAME.test(cluster))
-      throw new Error(`${file}: the name of a cluster has up to 63 lowercase letters, digits and hyphens`);
-    const taken = new Set([...local, ...tokens].map(({ token }) => token));
-    const topics = [remoteTopicOf(cluster), `${remoteTopicOf(cluster)}.*`];
-    for (const { token } of linesOf(file, await readFile(file), alone)) {
-      if (taken.has(token)) throw new Error(`${file} contains a token that another file contains too`);
-      tokens.push({ token, role: 'produce', topics, holder: `remote-${cluster}`, cluster });
-    }
-    if (tokens.length > MAX_TOKENS) throw new Error(`${directory} contains more than ${MAX_TOKENS} tokens`);
-  }
-  return tokens;
-}
 
 async function grantedIn(directory: string): Promise<Granted[]> {
   const tokens: Granted[] = [];
@@ -161,7 +163,7 @@ function proxyIn(words: readonly string[]): { readonly proxy: ProxyHeaders } | s
 }
 
 /** `parse` reads the words after a token, or returns their problem. */
-function linesOf<Rest extends object>(
+export function linesOf<Rest extends object>(
   file: string,
   content: Buffer,
   parse: (words: readonly string[]) => Rest | string,

@@ -116,7 +116,7 @@ function nodeGauges(
   // Not `cluster`, which many configurations of Prometheus set to the cluster of the scraped pod.
   readEach(
     'remote_cluster_heard_timestamp_seconds',
-    'On the leader, for each remote cluster that has a token: when its last line or heartbeat arrived; 0 if none has reached this logger since its start',
+    'On the leader, for each remote cluster that has a token file: when its last line or heartbeat arrived; 0 if none has reached this logger since its start',
     ['remote_cluster'],
     () =>
       (replicated.role.kind === 'leader' ? remoteClusters() : []).map(

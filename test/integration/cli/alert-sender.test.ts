@@ -11,7 +11,7 @@ import { test } from 'node:test';
 import { Journal } from '../../../src/cli/alerts/journal.ts';
 import { ROUNDS } from '../../../src/cli/alerts/ledger.ts';
 import { parseArguments } from '../../../src/cli/arguments.ts';
-import { readTokens } from '../../../src/security/index.ts';
+import { readRemoteTokens, readTokens } from '../../../src/security/index.ts';
 import { startSender, startStore } from '../../support/alert-sender.ts';
 import { Authority } from '../../support/authority.ts';
 import { PodStory } from '../../support/pod-story.ts';
@@ -262,7 +262,7 @@ test('remote clusters get their own alerts, and a late crash that is over gets n
   await put('read', `${tokenOf('alerts')} topics=pods,pods.*,remote-pods.*`);
   await put('produce', tokenOf('local'));
   for (const name of ['prod', 'staging']) await remote.put(name, tokenOf(name));
-  const tokens = await readTokens(directory, null, remote.directory);
+  const tokens = (await readTokens(directory)).withRemote(await readRemoteTokens(remote.directory));
   const { url, store, service } = await startStore(t, {
     access: { tokens: () => tokens, metricsNeedToken: false },
   });

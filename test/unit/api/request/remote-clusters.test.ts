@@ -4,7 +4,8 @@ import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
-import { Reviews, readTokens } from '../../../../src/security/index.ts';
+import { inCluster } from '../../../../src/api/ingest/otlp/remote.ts';
+import { Reviews, readRemoteTokens, readTokens } from '../../../../src/security/index.ts';
 import { kafkaAs } from '../../../support/access-matrix.ts';
 import { assertProblem, send, startApi } from '../../../support/api.ts';
 import { runInProcess } from '../../../support/cli-in-process.ts';
@@ -30,7 +31,7 @@ const local = await directoryWith({
 });
 const REMOTE = ['prod', 'staging', 'spoof'];
 const remote = await directoryWith(Object.fromEntries(REMOTE.map((name) => [name, tokenOf(name)])));
-const tokens = await readTokens(local, null, remote);
+const tokens = (await readTokens(local)).withRemote(await readRemoteTokens(remote));
 
 const rbac = new RbacDouble({
   team: ['get pods/log shop'],
@@ -50,7 +51,7 @@ const reviews = new Reviews({
 });
 const authorities = { tokens: () => tokens, reviews };
 const { kafka: logger, port } = await servedLog({ after }, authorities);
-const { url, service } = await startApi(
+const { url, service, appends } = await startApi(
   { after },
   {
     logger,
@@ -64,7 +65,12 @@ const as = (token: string, more = {}) => ({ headers: { authorization: `Bearer ${
 const topicOf = (cluster: string): string => (cluster === 'local' ? 'pods' : `remote-pods.${cluster}`);
 const post = (cluster: string, body: string | Buffer, topic = `${topicOf(cluster)}.{namespace}`) => {
   const type = typeof body === 'string' ? 'application/json' : 'application/x-protobuf';
-  const headers = { 'content-type': type, 'dlog-topic': topic, 'dlog-sender': 'node-1' };
+  const headers = {
+    'content-type': type,
+    'dlog-topic': topic,
+    'dlog-sender': 'node-1',
+    'dlog-node': 'node-1',
+  };
   return send(`${url}/v1/logs`, { ...as(tokenOf(cluster), headers), body });
 };
 
@@ -205,6 +211,21 @@ test('a line has the cluster of its token, whatever its attributes and its text 
   }
 });
 
+test("a remote cluster's resource is stored flat, with plain keys and a bounded number of them", () => {
+  const text = (key: string, stringValue: string) => ({ key, value: { stringValue } });
+  const stored = (attributes) => inCluster({ resource: { attributes } }, 'prod').resource.attributes;
+  const own = text('k8s.cluster.name', 'prod');
+  const attributes = [
+    text('k8s.cluster.name', 'staging'),
+    text('colored\u001b[0m', 'a'),
+    { key: 'list', value: { arrayValue: { values: [{ stringValue: 'a' }] } } },
+    { key: 'map', value: { kvlistValue: { values: [text('a', 'b')] } } },
+  ];
+  assert.deepEqual(stored(attributes), [text('list', '["a"]'), text('map', '{"a":"b"}'), own]);
+  const many = Array.from({ length: 1001 }, (_, at) => text(`k${at}`, 'v'));
+  assert.deepEqual(stored(many), [...many.slice(0, 1000), own]);
+});
+
 test('equal requests of two clusters are both stored, each with its cluster, and a repeat is not', async () => {
   const line = { text: 'twin', namespace: 'twins', pod: 'db-0' };
   const requests = [requestOf(by('first', [line])), requestOf(by('all', [line]))];
@@ -260,12 +281,23 @@ test('dlog keeps pods with equal names apart', async () => {
   assert.deepEqual(around, ['first of staging', 'second of staging']);
 });
 
-test('a directory of remote tokens is refused if a token could do more than send', async () => {
-  for (const [files, problem] of [
-    [{ prod: tokenOf('all') }, /prod contains a token that another file contains too/],
-    [{ a: tokenOf('a'), b: tokenOf('a') }, /b contains a token that another file contains too/],
-    [{ prod: `${tokenOf('a')} topics=pods` }, /nothing may follow/],
-    [{ 'prod.shop': tokenOf('a') }, /the name of a cluster/],
-  ] as const)
-    await assert.rejects(readTokens(local, null, await directoryWith(files)), problem);
+test('a remote node is no sign of life of the local node with its name', async () => {
+  const body = collectedRequest([{ resource: {}, nanos: 1n, line: 'alive' }]);
+  for (const cluster of ['local', 'prod']) assert.equal((await post(cluster, body)).status, 200);
+  assert.deepEqual(
+    appends.slice(-2).map(({ node, cluster }) => [node, cluster]),
+    [
+      ['node-1', undefined],
+      [undefined, 'prod'],
+    ],
+  );
+});
+
+test("a team learns that its lines are in its cluster's shared topic, although the log has few topics", async () => {
+  const resource = { 'k8s.cluster.name': 'prod', 'k8s.namespace.name': 'shop', 'k8s.pod.name': 'db-0' };
+  const body = collectedRequest([{ resource, nanos: BigInt(nowMs) * 1_000_000n, line: 'displaced' }]);
+  assert.equal((await post('local', body, 'remote-pods.prod')).status, 200);
+  const { text } = await send(`${url}/api/v1/search?topic=remote-pods.prod.shop`, as('oncall'));
+  assert.match(text, /"shared-topic"/);
+  assert.doesNotMatch(text, /displaced/);
 });
