@@ -23,6 +23,7 @@ import { OWNER_MUTANTS } from './owners.ts';
 import { PACK_MUTANTS } from './packs.ts';
 import { PLACEMENT_MUTANTS } from './placement.ts';
 import { PROOF_MUTANTS } from './proofs.ts';
+import { REMOTE_MUTANTS } from './remote.ts';
 import { REPEAT_MUTANTS } from './repeats.ts';
 import { RESTORE_MUTANTS } from './restore.ts';
 import { REVISION_MUTANTS } from './revisions.ts';
@@ -421,6 +422,7 @@ export const SOURCE_MUTANTS: Readonly<Record<string, SourceMutant>> = {
   ...BUDGET_MUTANTS,
   ...RESTORE_MUTANTS,
   ...ROUTE_MUTANTS,
+  ...REMOTE_MUTANTS,
   ...REPEAT_MUTANTS,
   ...SCRUB_MUTANTS,
   ...PACK_MUTANTS,

@@ -201,11 +201,21 @@ test('the parent takes the records that a topic would refuse', async () => {
   assert.equal((await topics.route(topics.named('pods'), 'full')).name, 'pods');
 });
 
+test("while the format cannot be raised, a remote cluster's share is of the lower limit", async () => {
+  const { logger, topics, keep } = await declaring({ ...PATTERN, name: 'remote-pods.prod.*' });
+  await keep();
+  Object.assign(logger, { formatObstacle: 'b is too old', agreedFormat: FORMAT.pods });
+  const parent = topics.named('remote-pods.prod');
+  const routed = await Promise.all(Array.from({ length: 300 }, (_, at) => topics.route(parent, `n${at}`)));
+  assert.equal(new Set(routed).size, (NARROW_PARTITIONS_MAX - SPARE_PARTITIONS) / 2);
+});
+
 test("a remote cluster's namespaces take only its share of the partitions, and its empty topics make room", async () => {
   const patterns = Array.from({ length: 100 }, (_, at) => ({ ...PATTERN, name: `remote-pods.c${at}.*` }));
   const { topics, route, keep, wait } = await declaring(...patterns);
   await keep();
   const routeIn = (cluster: string, key: string) => topics.route(topics.named(`remote-pods.${cluster}`), key);
+  await routeIn('c2', 'early');
   const flood = await Promise.all(Array.from({ length: 200 }, (_, at) => routeIn('c0', `n${at}`)));
   const own = flood.filter(({ name }) => name !== 'remote-pods.c0');
   assert.equal(own.length + 1, PARTITIONS_MAX / 2 / patterns.length);
@@ -223,7 +233,7 @@ test("a remote cluster's namespaces take only its share of the partitions, and i
     generated()
       .map(({ name }) => name)
       .sort(),
-    ['pods.shop', own[0].name, 'remote-pods.c1.shop'],
+    ['pods.shop', own[0].name, 'remote-pods.c1.shop', 'remote-pods.c2.early'],
   );
   assert.equal((await routeIn('c0', 'late')).name, 'remote-pods.c0.late');
 });
