@@ -215,7 +215,7 @@ spec:
             - name: tmp
               mountPath: /tmp
         - name: alertmanager
-          image: prom/alertmanager:v0.28.1
+          image: prom/alertmanager:v0.35.1
           args:
             - --config.file=/etc/alertmanager/alertmanager.yaml
             - --storage.path=/alertmanager
