@@ -55,20 +55,25 @@ export function watchAttempts(socket: Socket): void {
   socket.once('lookup', (_error, _address, _family, name: string) => {
     let abandoned: string | undefined;
     let attemptedMs = performance.now();
-    const failed = (): void => remember(name, abandoned);
+    let isSettled = false;
+    const settle = (slow: string | undefined): void => {
+      if (!isSettled) remember(name, slow);
+      isSettled = true;
+    };
     socket.on('connectionAttempt', () => {
       attemptedMs = performance.now();
     });
     socket.once('connectionAttemptTimeout', (address) => {
       abandoned = address;
     });
-    socket.once('close', failed);
+    socket.once('close', () => settle(abandoned));
     socket.once('connect', () => {
-      socket.off('close', failed);
       const isSlow = performance.now() - attemptedMs >= getDefaultAutoSelectFamilyAttemptTimeout();
-      remember(name, isSlow ? socket.remoteAddress : undefined);
+      settle(isSlow ? socket.remoteAddress : undefined);
     });
     (socket as EventEmitter).once(errorMonitor, (error: Error) => {
+      // The caller may connect again before this socket has closed.
+      settle(abandoned);
       if (error instanceof AggregateError) error.message = messageOf(error);
     });
   });
