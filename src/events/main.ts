@@ -1,98 +1,128 @@
-// The watcher in the chart's pod for Events: `main.js OTLP_URL CONFIGMAP`. It sends each Event, each failed container and the states of
-// pods that do not work to the Collector beside it. That makes lines of them, and answers when the loggers have those. The ConfigMap keeps
-// the positions, and the pods whose recovery or deletion is still to be recorded.
+// The watcher in the chart's pod for Events. It reports each Event, each failed container and the states of pods that do not work.
+//
+//   main.js --config=FILE CONFIGMAP   makes the records, and sends them to the loggers
+//   main.js OTLP_URL CONFIGMAP        leaves both to the OpenTelemetry Collector in the same pod
+//
+// The pod has no disk, so the ConfigMap keeps what the next watcher needs.
 import type { CoreV1Event, V1Pod } from '@kubernetes/client-node';
+import { messageOf } from '../errors.ts';
 import { ApiClient, changesOf, WATCH_DEADLINE_MS } from '../kubernetes/index.ts';
 import { pause } from '../lib/backoff.ts';
 import { jsonLog } from '../lib/json-log.ts';
 import { every } from '../lib/periodic.ts';
-import { runProgram } from '../lib/program.ts';
-import { knownPods, notePod, reportOf } from './pods.ts';
-import { PodStates } from './states.ts';
+import { startProbes } from '../lib/probes.ts';
+import { type Running, runProgram } from '../lib/program.ts';
+import { RateLimitedLog } from '../lib/rate-limited-log.ts';
+import { createMask } from '../shipping/mask.ts';
+import { createMetrics } from '../shipping/metrics.ts';
+import { Sender } from '../shipping/sender.ts';
+import { readSettings } from '../shipping/settings.ts';
+import { Outbox } from './outbox.ts';
+import { collectorOutlet, type OnSettled, type Outlet } from './outlet.ts';
+import { type Saved, Watcher } from './watcher.ts';
 
 const SAVE_EVERY_MS = 10_000;
 const STATES_EVERY_MS = 2000;
-/** For the watch of pods to catch up, and for the last answer before a stop. */
-const WAIT_MS = 500;
-const REQUEST_LINES_MAX = 500;
-const RETRY_MS = 2000;
-const RETRYABLE_STATUSES = [429, 502, 503, 504];
+const RETRY_MS = 1000;
+/** To connect to the API server, and for a call about the ConfigMap. */
+const CALL_TIMEOUT_MS = 5000;
+/** The pod has 30 s to stop. */
+const STOP_MAX_MS = 25_000;
+const { signal: NEVER } = new AbortController();
 
-const [url = '', name = ''] = process.argv.slice(2);
-const out = jsonLog({ id: 'events', logLevel: 'info' }, process.stdout);
-const onError = (error: unknown): void => out.warn(String(error));
-const options = { namespace: null, callTimeoutMs: WATCH_DEADLINE_MS };
-const api = new ApiClient({ ...options, load: (kubeConfig) => kubeConfig.loadFromDefault() });
-const { core, namespace } = await api.loaded();
-const { signal } = new AbortController();
-const positions = (await core.readNamespacedConfigMap({ namespace, name })).data ?? {};
-const known = knownPods();
-const patch = { namespace, name, body: [{ op: 'add', path: '/data', value: positions }] };
-const states = new PodStates();
-try {
-  states.restore(positions.states ?? '[]');
-} catch (error) {
-  onError(error);
-}
-/** False while the watch of pods lists them or waits for the Collector: the known states may be stale then. */
-let isCurrent = false;
-let isSendingStates = false;
+const [destination = '', name = ''] = process.argv.slice(2);
+const warnings = new RateLimitedLog(jsonLog({ id: 'events', logLevel: 'info' }, process.stdout));
+const warn = (text: string, cause: unknown): void => warnings.warn('', { cause: messageOf(cause) }, text);
+const warnOf = (text: string) => (cause: unknown) => warn(text, cause);
+const onSaveError = warnOf(
+  `cannot save the position in the ConfigMap ${name}, so a restart would repeat Events`,
+);
+const api = new ApiClient({
+  namespace: null,
+  callTimeoutMs: WATCH_DEADLINE_MS,
+  connectTimeoutMs: CALL_TIMEOUT_MS,
+  load: (kubeConfig) => kubeConfig.loadFromDefault(),
+});
+let watcher: Watcher | undefined;
+let saving = Promise.resolve();
+let lastSaved = '';
 
-async function save(): Promise<void> {
-  if (!isSendingStates) positions.states = states.saved;
-  await core.patchNamespacedConfigMap(patch);
-}
-
-/** A request has one namespace, and so one topic: otherwise its repeat would store the lines of another topic twice. */
-async function send(reports: { readonly namespace: string | undefined }[]): Promise<void> {
-  const batches = Map.groupBy(
-    reports,
-    ({ namespace }, at) => `${namespace} ${Math.floor(at / REQUEST_LINES_MAX)}`,
+async function readSaved(): Promise<Saved> {
+  const { core, namespace } = await api.loaded();
+  const read = (options: object) => core.readNamespacedConfigMap({ namespace, name }, options);
+  return (
+    (await api.call('list', `get configmap ${name}`, NEVER, read, undefined, CALL_TIMEOUT_MS)).data ?? {}
   );
-  for (const same of batches.values()) {
-    const records = same.map((report) => ({ body: { stringValue: JSON.stringify(report) } }));
-    const body = JSON.stringify({
-      resourceLogs: records.map((one) => ({ scopeLogs: [{ logRecords: [one] }] })),
-    });
-    const post = () => fetch(url, { method: 'POST', headers: { 'content-type': 'application/json' }, body });
-    while (RETRYABLE_STATUSES.includes((await post().catch(onError))?.status ?? 503))
-      await pause(RETRY_MS, signal);
-  }
 }
 
-async function sendStates(): Promise<void> {
-  if (!isCurrent) return;
-  isSendingStates = true;
-  await send(states.takeDue(Date.now()));
-  isSendingStates = false;
+async function writeSaved(): Promise<void> {
+  const value = watcher?.saved();
+  if (value === undefined || JSON.stringify(value) === lastSaved) return;
+  const { core, namespace } = await api.loaded();
+  const body = [{ op: 'add', path: '/data', value }];
+  const patch = (options: object) => core.patchNamespacedConfigMap({ namespace, name, body }, options);
+  // A call that fails may have changed the ConfigMap.
+  lastSaved = '';
+  await api.call('list', `patch configmap ${name}`, NEVER, patch, undefined, CALL_TIMEOUT_MS);
+  lastSaved = JSON.stringify(value);
 }
 
-async function followEvents(): Promise<void> {
-  for await (const [changes, position] of changesOf<CoreV1Event>(api, 'events', positions.events, onError)) {
-    const events = changes.flatMap(({ type, object }) =>
-      type === 'OLD' || type === 'DELETED' ? [] : object,
-    );
-    if (events.some((event) => reportOf(known, event).pod === undefined)) await pause(WAIT_MS, signal);
-    for (const event of events) states.noteEvent(event);
-    await send(events.map((event) => reportOf(known, event)));
-    if (position) positions.events = position;
-  }
+/** One at a time, so that an earlier position cannot overwrite the last one. */
+function save(): Promise<void> {
+  saving = saving.then(writeSaved, writeSaved);
+  return saving;
 }
 
-await runProgram(async () => ({ stop: () => pause(WAIT_MS, signal).then(save) }));
-every(SAVE_EVERY_MS, save, onError, signal);
-every(STATES_EVERY_MS, sendStates, onError, signal);
-let isListed = false;
-for await (const [changes, position, list] of changesOf<V1Pod>(api, 'pods', positions.pods, onError)) {
-  isCurrent = false;
-  const noted = changes.map((change) => ({ change, failures: notePod(known, change) }));
-  await send(noted.flatMap(({ failures }) => failures));
-  for (const { change, failures } of noted) states.notePod(change, Date.now(), failures.length > 0, list);
-  if (!position) continue;
-  if (list !== undefined) states.endList(list, Date.now());
-  isCurrent = true;
-  positions.pods = position;
-  // Events need their pods, so they wait for the end of the list.
-  if (!isListed) void followEvents();
-  isListed = true;
+async function insist<T>(call: () => Promise<T>, onError: (error: unknown) => void): Promise<T> {
+  for (;;)
+    try {
+      return await call();
+    } catch (error) {
+      onError(error);
+      await pause(RETRY_MS, NEVER);
+    }
 }
+
+async function startOutbox(): Promise<(onSettled: OnSettled) => Outlet> {
+  const settings = readSettings(destination);
+  const mask = createMask(settings.mask);
+  const metrics = createMetrics(settings);
+  const sender = new Sender({ settings, headers: {}, warnings, metrics });
+  const notReady = () => (watcher?.isListed ? null : 'the Kubernetes API has not listed the pods yet');
+  await startProbes({ host: '', port: settings.metricsPort, notReady, metrics: metrics.scrape });
+  return (onSettled) => new Outbox({ settings, mask, sender, metrics, onSettled, warn });
+}
+
+async function watch(outletFor: (onSettled: OnSettled) => Outlet): Promise<void> {
+  const saved = await insist(readSaved, warnOf(`Events wait, because the ConfigMap ${name} cannot be read`));
+  const started = new Watcher(saved, outletFor, warnOf(`a damaged part of the ConfigMap ${name} is ignored`));
+  watcher = started;
+  every(SAVE_EVERY_MS, save, onSaveError, NEVER);
+  every(STATES_EVERY_MS, () => started.sendStates(), warnOf('cannot send the states of pods'), NEVER);
+  await started.follow(
+    changesOf<V1Pod>(api, 'pods', saved.pods, warnOf('the watch of pods failed, and starts again')),
+    changesOf<CoreV1Event>(
+      api,
+      'events',
+      saved.events,
+      warnOf('the watch of Events failed, and starts again'),
+    ),
+  );
+}
+
+async function stop(): Promise<void> {
+  const late = pause(STOP_MAX_MS, NEVER);
+  await watcher?.stop();
+  await Promise.race([insist(save, onSaveError), late]);
+}
+
+async function start(): Promise<Running> {
+  const outletFor = /^https?:/.test(destination)
+    ? (onSettled: OnSettled) => collectorOutlet(destination, onSettled, warnOf('cannot reach the Collector'))
+    : await startOutbox();
+  await api.loaded();
+  void watch(outletFor);
+  return { stop };
+}
+
+await runProgram(start);

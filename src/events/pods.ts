@@ -27,9 +27,12 @@ const isStopped = ({ metadata, spec, status }: V1Pod, container: string): boolea
 
 /** By `NAMESPACE/NAME`. A pod whose deletion the watch has missed stays until Kubernetes' own limit of pods displaces it. */
 export const knownPods = () =>
-  new LRUCache<string, { pod: object; failed: string[] }>({ max: 150_000, ttlAutopurge: true });
+  new LRUCache<string, { pod: ReturnType<typeof identityOf>; failed: string[] }>({
+    max: 150_000,
+    ttlAutopurge: true,
+  });
 
-/** What the Collector needs to give a line the source of its pod. */
+/** What gives a line the source of its pod. */
 export function identityOf({ metadata, spec }: V1Pod) {
   const { name, uid, labels, annotations, ownerReferences } = metadata ?? {};
   const controller = ownerReferences?.find((one) => one.controller);

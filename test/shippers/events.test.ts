@@ -1,7 +1,10 @@
 // The chart's pod for Events, between a fake API server and a real logger. test/e2e/failures.test.ts has a real cluster.
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { type AddressInfo, connect, createServer } from 'node:net';
 import { test } from 'node:test';
 import { LogClient } from '../../src/client/index.ts';
+import { ONLY_BUILTIN } from '../support/collector-pod.ts';
 import { sharedConsul } from '../support/consul.ts';
 import { eventsPod } from '../support/events-pod.ts';
 import { eventually } from '../support/eventually.ts';
@@ -12,7 +15,7 @@ import { directoryOf } from './shipping.ts';
 const WAIT_MS = 60_000;
 const consul = sharedConsul();
 
-async function setUp(t, values = {}) {
+async function setUp(t, values = {}, routeTo = async (api: string) => api) {
   const loggers = await Loggers.start(t, {
     consulUrls: consul().urls,
     count: 1,
@@ -23,12 +26,14 @@ async function setUp(t, values = {}) {
   const events = await eventsPod({
     directory: await directoryOf(t),
     kubeConfig: kube.kubeConfig(),
-    api,
+    api: await routeTo(api),
     values,
   });
   t.after(() => events.stop('SIGKILL').then(() => kube[Symbol.dispose]()));
   const search = async (topic: string, q: string) => {
-    const text = await (await fetch(`${api}/api/v1/topics/${topic}/search?order=oldest&q=${q}`)).text();
+    const text = await (
+      await fetch(`${api}/api/v1/topics/${topic}/search?order=oldest&limit=10000&q=${q}`)
+    ).text();
     return text
       .trim()
       .split('\n')
@@ -250,3 +255,40 @@ test('a stuck pod is in trouble until it recovers or is deleted, also while no w
     'a search finds no state',
   );
 });
+
+test(
+  'a storm survives an API server outage, and a restart with a request in flight',
+  ONLY_BUILTIN,
+  async (t) => {
+    const COUNT = 3000;
+    let losesResponses = true;
+    const { kube, events, stored } = await setUp(t, {}, async (api) => {
+      const proxy = createServer((client) => {
+        const logger = connect(Number(new URL(api).port), '127.0.0.1');
+        client.on('error', () => {}).pipe(logger.on('error', () => {}));
+        if (losesResponses) logger.resume();
+        else logger.pipe(client);
+      });
+      t.after(() => proxy.close());
+      await once(proxy.listen(0, '127.0.0.1'), 'listening');
+      return `http://127.0.0.1:${(proxy.address() as AddressInfo).port}`;
+    });
+    let failures = 0;
+    kube.faults.push(() => (failures-- > 0 ? 503 : null));
+    const reasons = Array.from({ length: COUNT }, (_, at) => `Reason${at}`);
+    for (const reason of reasons) kube.put('events', event('shop/Pod/gone', reason));
+    failures = 2;
+    events.start();
+    await stored(1);
+
+    failures = 2;
+    await events.stop('SIGTERM');
+    losesResponses = false;
+    events.start();
+    await stored(COUNT);
+    kube.put('events', event('shop/Pod/gone', 'Last'));
+    await stored(1, 'pods', 'Last');
+    const found = (await stored(COUNT)).map((row) => lineOf(row).reason);
+    assert.deepEqual(found, [...reasons, 'Last']);
+  },
+);

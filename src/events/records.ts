@@ -1,0 +1,163 @@
+// Makes the record of an Event, a failed container or a pod's state. Installs with the OpenTelemetry Collector use the statements in the
+// chart's opentelemetry/_events.tpl instead, and test/shippers/event-records.test.ts checks that both store the same bytes.
+import type { CoreV1Event } from '@kubernetes/client-node';
+import { POD_STATE_LABEL } from '../contract/pod-states.ts';
+import { type Entry, encodeAttribute, encodeResource, piecesOf } from '../shipping/otlp.ts';
+import { type Settings, type TopicSettings, topicOf } from '../shipping/settings.ts';
+import type { notePod, reportOf } from './pods.ts';
+import type { PodStates } from './states.ts';
+
+type EventReport = ReturnType<typeof reportOf>;
+type FailureReport = ReturnType<typeof notePod>[number];
+type StateReport = ReturnType<PodStates['takeDue']>[number];
+export type Report = EventReport | FailureReport | StateReport;
+
+type Attributes = Record<string, string | undefined>;
+type Time = Pick<Entry, 'seconds' | 'nanos'>;
+
+interface Content {
+  /** Null if the report has no valid time. */
+  readonly time: Time | null;
+  readonly attributes: Attributes;
+  /** In alphabetical order, as Go writes a map. */
+  readonly line: object;
+}
+
+const STREAM = [encodeAttribute('log.iostream', 'event')];
+const WORKLOAD_KINDS = ['Deployment', 'StatefulSet', 'DaemonSet', 'CronJob', 'Job'];
+/** A ReplicaSet and a Job have the name of their owner in theirs. */
+const DEPLOYMENT_IN_NAME = /^([^\n]+)-[4-9bcdf]{1,10}$/;
+const CRON_JOB_IN_NAME = /^([^\n]+)-(?:2[5-9]|3\d)\d{6}$/;
+const UTC_TIME = /^(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d)(?:\.(\d{1,9}))?Z$/;
+/** What the Collector writes for a missing part of a text. */
+const MISSING = '<nil>';
+
+/** A watch gives times as text, whatever the package's types say. */
+function timeOf(text: unknown): Time | null {
+  const [, whole, fraction = ''] = UTC_TIME.exec(String(text)) ?? [];
+  const seconds = Date.parse(`${whole}Z`) / 1000;
+  return Number.isNaN(seconds) ? null : { seconds, nanos: Number(fraction.padEnd(9, '0')) };
+}
+
+const unicodeEscapeOf = (char: string): string => `\\u${char.charCodeAt(0).toString(16).padStart(4, '0')}`;
+const GO_ESCAPES: Readonly<Record<string, string>> = { '\\b': '\\u0008', '\\f': '\\u000c', '\\\\': '\\\\' };
+
+/** With the escapes of the Collector's encoder, since searches and masks see them. */
+const jsonOf = (line: object): string =>
+  JSON.stringify(line).replace(
+    /\\[\\bf]|[<>&\u2028\u2029]/g,
+    (found) => GO_ESCAPES[found] ?? unicodeEscapeOf(found),
+  );
+
+function workloadOf({ kind = '', name = '' }: { kind?: string; name?: string }): Attributes {
+  if (name === '') return {};
+  if (kind === 'ReplicaSet') {
+    const deployment = DEPLOYMENT_IN_NAME.exec(name)?.[1];
+    return deployment ? { 'k8s.deployment.name': deployment } : { 'k8s.replicaset.name': name };
+  }
+  if (kind === 'Job') return { 'k8s.job.name': name, 'k8s.cronjob.name': CRON_JOB_IN_NAME.exec(name)?.[1] };
+  return WORKLOAD_KINDS.includes(kind) ? { [`k8s.${kind.toLowerCase()}.name`]: name } : {};
+}
+
+/** Takes a path such as `spec.initContainers{app}`. */
+function containerIn(fieldPath = ''): string | undefined {
+  const name = fieldPath.slice(fieldPath.indexOf('{') + 1, Math.max(0, fieldPath.lastIndexOf('}')));
+  return name !== '' && fieldPath.includes('ontainers{') ? name : undefined;
+}
+
+function lastTimeOf({ series, lastTimestamp, eventTime, metadata }: CoreV1Event): Time | null {
+  const times = [series?.lastObservedTime, lastTimestamp, eventTime, metadata.creationTimestamp];
+  return times.map(timeOf).find((time) => time !== null) ?? null;
+}
+
+function contentOfEvent({ event, hasStates }: EventReport): Content {
+  const { involvedObject: about, reason = null, message, count = 1 } = event;
+  return {
+    time: lastTimeOf(event),
+    attributes: {
+      ...(about.kind === 'Pod' && { 'k8s.pod.name': about.name }),
+      'k8s.container.name': containerIn(about.fieldPath),
+      // Without a value, which a search for words would find.
+      'dlog.pod_states': hasStates ? '' : undefined,
+    },
+    line: {
+      count: count > 1 ? count : undefined,
+      level: event.type === 'Warning' ? 'warn' : 'info',
+      msg: message === undefined ? reason : `${reason ?? MISSING}: ${message}`,
+      object: `${about.kind ?? MISSING}/${about.name ?? MISSING}`,
+      reason,
+    },
+  };
+}
+
+function contentOfFailure({ pod, failure }: FailureReport): Content {
+  const { name, restarts, exitCode, message, reason = 'Error' } = failure;
+  const finished = timeOf(failure.finishedAt);
+  const outcome = reason === 'OOMKilled' ? 'ran out of memory' : `exited with code ${exitCode}`;
+  return {
+    // The end of that second, so that it follows the container's last lines.
+    time: finished && { ...finished, nanos: finished.nanos + 999e6 },
+    attributes: { 'k8s.container.name': name, 'k8s.container.restart_count': String(restarts) },
+    line: {
+      error: message,
+      exit_code: exitCode,
+      level: 'error',
+      msg: `${reason}: Container ${name} ${outcome}`,
+      object: `Pod/${pod.name}`,
+      reason,
+      restart_count: restarts,
+    },
+  };
+}
+
+const contentOfState = ({ status }: StateReport): Content => ({
+  time: timeOf(status.time),
+  attributes: { 'k8s.container.name': status.container, [`k8s.pod.label.${POD_STATE_LABEL}`]: 'true' },
+  line: { level: 'debug', msg: status.message, pod_state: status.state, since: status.since },
+});
+
+function contentOf(report: Report): Content {
+  if ('event' in report) return contentOfEvent(report);
+  return 'failure' in report ? contentOfFailure(report) : contentOfState(report);
+}
+
+/** The attributes that the pod's own lines have. Those without a value are left out, because a later one must not take their place. */
+function sourceOf(report: Report, clusterName: string): Attributes {
+  const { namespace, pod } = report;
+  const labels = Object.entries(pod?.labels ?? {}).map(([key, value]) => [`k8s.pod.label.${key}`, value]);
+  const identity = Object.entries({
+    'k8s.namespace.name': namespace,
+    'dlog.collect': pod?.collect,
+    'k8s.node.name': pod?.node,
+    'k8s.pod.name': pod?.name,
+    'k8s.pod.uid': pod?.uid,
+    'k8s.cluster.name': clusterName || undefined,
+    ...workloadOf(pod?.owner ?? ('event' in report ? report.event.involvedObject : {})),
+  });
+  return Object.fromEntries([...labels, ...identity].filter(([, value]) => value !== undefined));
+}
+
+/** Undefined if the report is not collected. Nodes and volumes have no namespace, so only the pattern `*` includes their Events. */
+export function topicFor(settings: Settings, { namespace, pod }: Report): TopicSettings | undefined {
+  if (pod?.collect === 'false') return undefined;
+  if (namespace) return topicOf(settings, namespace);
+  return settings.topics.find(({ included }) => included.includes('*'));
+}
+
+/** There are several only if the text is too large for one record. */
+export function entriesFor(
+  report: Report,
+  clusterName: string,
+  mask: (text: string) => string,
+  nowMs: number,
+): Entry[] {
+  const { time, attributes, line } = contentOf(report);
+  const resource = encodeResource({ ...sourceOf(report, clusterName), ...attributes });
+  const now = { seconds: Math.floor(nowMs / 1000), nanos: (nowMs % 1000) * 1e6 };
+  return piecesOf(mask(jsonOf(line))).map((text) => ({
+    resource,
+    attributes: STREAM,
+    ...(time ?? now),
+    text,
+  }));
+}

@@ -1,0 +1,184 @@
+// Turns the changes of Events and pods into reports, and knows what the next watcher needs in order to neither repeat nor miss one.
+import type { CoreV1Event, KubernetesObject, V1Pod } from '@kubernetes/client-node';
+import type { Change } from '../kubernetes/index.ts';
+import { pause } from '../lib/backoff.ts';
+import { zstdCompressSync, zstdDecompressSync } from '../lib/zlib.ts';
+import type { Mark, OnSettled, Outlet, Parcel, SavedBatch } from './outlet.ts';
+import { knownPods, notePod, reportOf } from './pods.ts';
+import { Progress } from './progress.ts';
+import type { Report } from './records.ts';
+import { PodStates } from './states.ts';
+
+/** The data of the ConfigMap. Watchers up to 0.10.0 use the first three keys, and keep the others unchanged. */
+export type Saved = {
+  /** The positions of the watches. */
+  readonly events?: string;
+  readonly pods?: string;
+  readonly states?: string;
+  /** An `Ahead`, compressed. */
+  readonly ahead?: string;
+};
+
+/** What has happened after the positions. It is valid only with these, since an older watcher may have moved them. */
+interface Ahead {
+  readonly positions: readonly [events: string, pods: string];
+  readonly stored: { readonly events: number[]; readonly pods: number[] };
+  readonly unsent: SavedBatch[];
+}
+
+/** What `changesOf` yields. */
+type Watch<T> = AsyncIterable<[changes: Change<T>[], position: string, list?: number]>;
+
+/** For the watch of pods to catch up with an Event about a new pod. */
+const POD_WAIT_MS = 500;
+/** This many reads of Events wait for their pods at the same time, so that the wait does not limit the rate in a storm. */
+const WAITING_READS_MAX = 32;
+/** A ConfigMap holds 1 MiB, of which the states take a quarter. */
+const AHEAD_CHARS_MAX = 700 * 1024;
+const { signal: NEVER } = new AbortController();
+
+/** Leaves out the batches that do not fit. The next watcher reads their Events from the API again. */
+function packed(ahead: Ahead): string {
+  let chars = 0;
+  const fitting = ahead.unsent.filter(({ requests }) => {
+    for (const { body } of requests) chars += body.length;
+    return chars <= AHEAD_CHARS_MAX;
+  });
+  for (let count = fitting.length; count >= 0; count -= Math.ceil(count / 8) || 1) {
+    const json = JSON.stringify({ ...ahead, unsent: fitting.slice(0, count) });
+    const text = zstdCompressSync(Buffer.from(json)).toString('base64');
+    if (text.length <= AHEAD_CHARS_MAX) return text;
+  }
+  return '';
+}
+
+function unpacked({ events = '', pods = '', ahead }: Saved): Ahead | null {
+  if (!ahead) return null;
+  const all: Ahead = JSON.parse(zstdDecompressSync(Buffer.from(ahead, 'base64')).toString());
+  return all.positions[0] === events && all.positions[1] === pods ? all : null;
+}
+
+export class Watcher {
+  /** True once the API has listed all pods. */
+  isListed = false;
+  readonly #outlet: Outlet;
+  readonly #known = knownPods();
+  readonly #states = new PodStates();
+  readonly #progress: { readonly events: Progress; readonly pods: Progress };
+  /** The states as they were when all their lines were last stored. */
+  #savedStates: string;
+  #unsentStates = 0;
+  /** False while the watch of pods lists them or waits for the outlet: the known states may be stale then. */
+  #isCurrent = false;
+  #isStopping = false;
+
+  /** A damaged part of `saved` is reported and ignored. */
+  constructor(saved: Saved, outletFor: (onSettled: OnSettled) => Outlet, onDamage: (error: unknown) => void) {
+    const attempt = <T>(read: () => T): T | null => {
+      try {
+        return read();
+      } catch (error) {
+        onDamage(error);
+        return null;
+      }
+    };
+    attempt(() => this.#states.restore(saved.states ?? '[]'));
+    const ahead = attempt(() => unpacked(saved));
+    this.#savedStates = this.#states.saved;
+    this.#progress = {
+      events: new Progress(saved.events, ahead?.stored.events),
+      pods: new Progress(saved.pods, ahead?.stored.pods),
+    };
+    this.#outlet = outletFor((mark) => this.#settle(mark));
+    for (const batch of ahead?.unsent ?? [])
+      if (this.#outlet.restore(batch)) for (const mark of batch.marks) this.#take(mark);
+  }
+
+  saved(): Saved {
+    const { events, pods } = this.#progress;
+    if (this.#unsentStates === 0) this.#savedStates = this.#states.saved;
+    const stored = { events: events.storedSteps(), pods: pods.storedSteps() };
+    const unsent = this.#outlet.unsent();
+    const isAhead = stored.events.length + stored.pods.length + unsent.length > 0;
+    return {
+      events: events.position,
+      pods: pods.position,
+      states: this.#savedStates,
+      ...(isAhead && { ahead: packed({ positions: [events.position, pods.position], stored, unsent }) }),
+    };
+  }
+
+  async follow(pods: Watch<V1Pod>, events: Watch<CoreV1Event>): Promise<void> {
+    for await (const [changes, position, list] of pods) {
+      if (this.#isStopping) return;
+      this.#isCurrent = false;
+      const parcels = changes.flatMap((change) => {
+        const failures = notePod(this.#known, change);
+        this.#states.notePod(change, Date.now(), failures.length > 0, list);
+        return this.#parcelOf('pods', change.object, failures);
+      });
+      this.#progress.pods.advance(position);
+      if (position && list !== undefined) this.#states.endList(list, Date.now());
+      await this.#outlet.add(parcels);
+      if (!position) continue;
+      this.#isCurrent = true;
+      // Events need their pods, so they wait for the end of the list.
+      if (!this.isListed) void this.#followEvents(events);
+      this.isListed = true;
+    }
+  }
+
+  async sendStates(): Promise<void> {
+    if (!this.#isCurrent || this.#isStopping) return;
+    const due = this.#states.takeDue(Date.now());
+    this.#unsentStates += due.length;
+    await this.#outlet.add(due.map((report) => ({ mark: ['states', 0], reports: [report] })));
+  }
+
+  /** Afterwards `saved` is final. */
+  stop(): Promise<void> {
+    this.#isStopping = true;
+    return this.#outlet.stop();
+  }
+
+  async #followEvents(watch: Watch<CoreV1Event>): Promise<void> {
+    const reads: Promise<void>[] = [];
+    for await (const [changes, position] of watch) {
+      const events = changes.flatMap(({ type, object }) =>
+        type === 'OLD' || type === 'DELETED' ? [] : object,
+      );
+      const lacksPod = events.some((event) => reportOf(this.#known, event).pod === undefined);
+      const turn = Promise.all([reads.at(-1), lacksPod && pause(POD_WAIT_MS, NEVER)]);
+      reads.push(turn.then(() => this.#sendEvents(events, position)));
+      if (reads.length >= WAITING_READS_MAX) await reads.shift();
+      if (this.#isStopping) return;
+    }
+  }
+
+  async #sendEvents(events: readonly CoreV1Event[], position: string): Promise<void> {
+    if (this.#isStopping) return;
+    for (const event of events) this.#states.noteEvent(event);
+    const parcels = events.flatMap((event) =>
+      this.#parcelOf('events', event, [reportOf(this.#known, event)]),
+    );
+    this.#progress.events.advance(position);
+    await this.#outlet.add(parcels);
+  }
+
+  /** Empty if there is nothing to report, or if this change has been reported before. */
+  #parcelOf(source: Mark[0], { metadata }: KubernetesObject, [first, ...more]: readonly Report[]): Parcel[] {
+    const mark = [source, Number(metadata?.resourceVersion)] as const;
+    return first !== undefined && this.#take(mark) ? [{ mark, reports: [first, ...more] }] : [];
+  }
+
+  #take([source, version]: Mark): boolean {
+    if (source !== 'states') return this.#progress[source].take(version);
+    this.#unsentStates += 1;
+    return true;
+  }
+
+  #settle([source, version]: Mark): void {
+    if (source === 'states') this.#unsentStates -= 1;
+    else this.#progress[source].settle(version);
+  }
+}
