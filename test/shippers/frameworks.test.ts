@@ -64,16 +64,6 @@ test('each event of a framework is a record with its level, and its status can b
     });
 });
 
-const WITHOUT_NOISE = {
-  collector: {
-    excludeContainers: ['istio-*'],
-    excludeLines: [
-      String.raw`^.*GET /(healthz|readyz)( HTTP/[0-9.]+")? 200\b.*\z`,
-      String.raw`^\{.*"status":200\b.*"path":"/(healthz|readyz)"`,
-    ],
-  },
-};
-
 /** The manual's example of values that matches, on whichever page it is. */
 async function recipeWith(pattern: RegExp) {
   const pages = await Promise.all(globSync('docs/**/*.md').map((page) => readFile(page, 'utf8')));
@@ -86,7 +76,9 @@ async function recipeWith(pattern: RegExp) {
 }
 
 test('the recipe for noise drops health checks and a sidecar, and stores other lines and traces once', async (t) => {
-  const { collector } = IS_BUILTIN ? WITHOUT_NOISE : await recipeWith(/filter\/opt-out:.*healthz/s);
+  const { collector } = await recipeWith(
+    IS_BUILTIN ? /excludeLines:.*healthz/s : /filter\/opt-out:.*healthz/s,
+  );
   const node = await setUp(t, consul().urls, { ...collector, multiline: true });
   const access = (status) =>
     `10.0.0.1 - - [31/Jan/2026:12:00:00 +0000] "GET /healthz HTTP/1.1" ${status} 200`;
