@@ -385,6 +385,11 @@ export const loggerSettings = {
     [MiB, 4 * GiB],
     'Maximum total size of the appends that are waiting to be committed. Further appends get 503. A value below DLOG_BODY_LIMIT_BYTES is raised to that limit',
   ),
+  limitSocketBuffers: flag(
+    'DLOG_LIMIT_SOCKET_BUFFERS',
+    true,
+    'Whether a logger with a memory limit keeps the socket buffers of its clients within that limit. If not, stalled readers can get the container killed',
+  ),
   maxPendingRequests: whole(
     'DLOG_MAX_PENDING_REQUESTS',
     10_000,

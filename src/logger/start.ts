@@ -98,7 +98,12 @@ function planMemory(config: LoggerContext['config'], out: LoggerContext['out']):
   if (warning !== null) out.warn(warning);
   const plannedBytes = plannedMemoryOf(config.maxPendingBytes, limitBytes);
   const memory = new MemoryBudget(budgetOf(plannedBytes));
-  memory.limitSockets(limitBytes);
+  // The warning does not depend on a limit, because a sandbox may hide that too.
+  if (config.limitSocketBuffers && process.platform === 'linux' && !memory.limitSockets(limitBytes))
+    out.warn(
+      { event: 'socket-buffers-unlimited' },
+      'The kernel does not report socket buffers in /proc, as under gVisor, so stalled readers can exceed a memory limit. DLOG_LIMIT_SOCKET_BUFFERS=false turns off this warning',
+    );
   memory.spareBytes = limitGarbage(plannedBytes, limitBytes, () => memory.sockets?.heldBytes ?? 0);
   return memory;
 }

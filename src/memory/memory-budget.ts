@@ -46,10 +46,13 @@ export class MemoryBudget {
     this.#pool = { maxBytes, heldBytes: 0, trims: [], arbiters: [] };
   }
 
-  /** Keeps the kernel's socket buffers within what the process leaves of the container's limit. Does nothing without a limit or Linux. */
-  limitSockets(limitBytes: number, residentBytes: () => number = process.memoryUsage.rss): void {
-    const kernel = Number.isFinite(limitBytes) ? openKernel() : null;
-    this.sockets = kernel && new SocketMemory({ limitBytes, kernel, arbiters: this.arbiters, residentBytes });
+  /** Keeps the kernel's socket buffers within what the process leaves of the container's limit. False if the kernel does not report them. */
+  limitSockets(limitBytes: number): boolean {
+    const kernel = openKernel();
+    if (kernel === null) return false;
+    const options = { limitBytes, kernel, arbiters: this.arbiters, residentBytes: process.memoryUsage.rss };
+    if (Number.isFinite(limitBytes)) this.sockets = new SocketMemory(options);
+    return true;
   }
 
   /** The sum over all accounts. */

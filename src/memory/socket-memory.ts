@@ -2,13 +2,14 @@
 // buffers of a TCP socket, and each grows to megabytes. The buffers get the room that the process itself leaves:
 //
 //   - Writes to clients are counted before the kernel gets them, because buffers fill faster than a poll would notice.
-//   - Above half of the room, a client that lags gets only as much as it has recently taken. Without room, large writes wait.
-//   - Stalled readers are disconnected, by the rule of arbiter.ts, if another client lacks room or the container nears its limit.
+//   - Above half of the room, the backlogs of many busy clients are each limited to a part of the free memory, so some is always left.
+//   - A client that lags gets only as much as it has recently taken. Without room, that applies to every client.
+//   - Stalled readers are disconnected, by the rule of arbiter.ts, only if the container nears its limit despite these delays. A reader
+//     that pauses between batches cannot be told from a stalled one.
 //   - When the container is about to exceed its limit, the clients with the largest buffers are disconnected, senders included.
 //
 // Connections to other loggers and to the bucket count too, but never wait and are never closed.
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
-import { fstatSync } from 'node:fs';
 import type { Socket } from 'node:net';
 import { type Arbiter, type Arbiters, POLL_MS, STALL_MS } from './arbiter.ts';
 import { BACKLOG_MIN_BYTES, type ClientOwner, ClientSocket, type Stall } from './client-socket.ts';
@@ -16,14 +17,21 @@ import { SMALL_BYTES } from './queues.ts';
 import { type Kernel, type Queues, type TABLES, tcpHandleOf } from './socket-table.ts';
 
 const MiB = 1024 * 1024;
-/** The parts of the limit that the process and its buffers may fill before writes wait, stalled readers go, and any client may go. */
+// The parts of the limit that the process and its buffers may fill.
+/** Above it, only clients that keep up are written to. */
 const ROOM_PART = 0.7;
+/** Above it, they share `RESERVE_BYTES`. If one has to wait, stalled readers are disconnected, down to `ROOM_PART`. */
+const FULL_PART = 0.82;
+/** Above it, stalled readers are disconnected in any case. */
 const PRESSURE_PART = 0.85;
+/** Above it, any client may be disconnected. */
 const EXHAUSTED_PART = 0.92;
 /** Writes may fill this part of the room before they cause a measurement. */
 const UNMEASURED_PART = 3 / 4;
-/** Stalled readers must leave this part of the room while others wait for it. */
-const WANTED_PART = 1 / 4;
+/** A client's backlog may be this part of the free memory: the dynamic threshold of shared-memory switches (Choudhury and Hahne, 1998). */
+const SHARE_PART = 1 / 256;
+/** While recent writes hold less than this part of the free memory, a client may exceed its share. So a few fast readers keep their speed. */
+const QUIET_PART = 1 / 8;
 /** Clients that keep reading always have this much, however large the process and the other buffers are. */
 const RESERVE_BYTES = 12 * MiB;
 /** Acknowledgements and answers to probes do not wait for room. */
@@ -83,7 +91,7 @@ export class SocketMemory implements Disposable {
   /** As of the last poll. */
   #residentBytes = 0;
   #machineBytes = 0;
-  /** Whether a client that does not lag has found no room since the last poll. */
+  /** Whether a client that keeps up has had to wait above `FULL_PART` since the last poll. */
   #lacksRoom = false;
   /** The sum of the clients' `addedBytes`. */
   #addedBytes = 0;
@@ -110,7 +118,7 @@ export class SocketMemory implements Disposable {
 
   /** Applies the rules to a client's connection, after its TLS handshake. `onEvicted` is called after it was destroyed. */
   govern(socket: Socket, onEvicted?: (stall: Stall) => void): void {
-    const entry = entryOf(socket);
+    const entry = entryOf(socket, this.#options.kernel);
     if (entry === null) return;
     this.#clients.set(new ClientSocket(socket, this.#owner, onEvicted), entry);
     // The receive buffer of a socket that is not read fills without any call in this process.
@@ -155,17 +163,19 @@ export class SocketMemory implements Disposable {
       const freedBytes = Math.min(this.#heldBytes, sizeOf(client.queues));
       this.#heldBytes -= freedBytes;
       this.#boundBytes -= freedBytes;
+      // Otherwise what an eviction frees would hide the growth of the other buffers from the next poll.
+      this.#machineBytes -= freedBytes;
       if (!this.#isActive(client)) this.#restingBytes = Math.max(0, this.#restingBytes - freedBytes);
     },
   };
 
-  get #roomBytes(): number {
-    return Math.max(2 * RESERVE_BYTES, ROOM_PART * this.#options.limitBytes - this.#residentBytes);
+  /** What the process leaves of this part of the limit, but at least `minBytes`. */
+  #leftBytes(part: number, minBytes = RESERVE_BYTES): number {
+    return Math.max(minBytes, part * this.#options.limitBytes - this.#residentBytes);
   }
 
-  /** What stalled readers may keep while no other client lacks room. */
-  get #toleratedBytes(): number {
-    return Math.max(RESERVE_BYTES, PRESSURE_PART * this.#options.limitBytes - this.#residentBytes);
+  get #roomBytes(): number {
+    return this.#leftBytes(ROOM_PART, 2 * RESERVE_BYTES);
   }
 
   /** False also if no file descriptor is free to find out. */
@@ -201,11 +211,16 @@ export class SocketMemory implements Disposable {
     const backlogBytes = client.queues.unsentBytes + client.addedBytes;
     const keepsUp = backlogBytes <= client.allowedBytes;
     if (keepsUp && sizeBytes <= SMALL_WRITE_BYTES && backlogBytes < SMALL_BYTES) return true;
-    if (!keepsUp && this.#tablesMs - client.laggedMs < LAGGING_MS) return false;
+    const isLagging = this.#tablesMs - client.laggedMs < LAGGING_MS;
     const totalBytes = this.#boundBytes + this.#addedBytes;
-    if (totalBytes < this.#roomBytes) return true;
-    if (keepsUp && totalBytes < this.#restingBytes + RESERVE_BYTES) return true;
-    this.#lacksRoom = true;
+    if (!keepsUp && (isLagging || totalBytes >= this.#roomBytes)) return false;
+    const fullBytes = this.#leftBytes(FULL_PART, this.#restingBytes + RESERVE_BYTES);
+    // The recent rate alone is no limit for a reader that takes a batch at once and then pauses.
+    const shareBytes = Math.max(BACKLOG_MIN_BYTES, SHARE_PART * (fullBytes - totalBytes));
+    const isQuiet = totalBytes - this.#restingBytes < QUIET_PART * (fullBytes - this.#restingBytes);
+    const isWithinShare = backlogBytes <= shareBytes || isQuiet;
+    if (isWithinShare && totalBytes < Math.max(fullBytes, this.#roomBytes)) return true;
+    if (totalBytes >= this.#leftBytes(FULL_PART)) this.#lacksRoom = true;
     return false;
   }
 
@@ -226,12 +241,12 @@ export class SocketMemory implements Disposable {
     if (!isSteady) this.#measure();
     this.#dueMs = Number.POSITIVE_INFINITY;
     this.#polledMs = performance.now();
+    if (this.#machineBytes - beforeBytes >= GROWTH_BYTES) this.#pollSoon();
     if (!isSteady) {
       this.#endLingering();
       this.#makeRoom();
       this.#releaseWrites();
     }
-    if (this.#machineBytes - beforeBytes >= GROWTH_BYTES) this.#pollSoon();
     const isIdle = this.#heldBytes < RESERVE_BYTES && this.#waiting.size === 0;
     this.#pollWithin(isIdle ? IDLE_POLL_MS : POLL_MS);
   }
@@ -244,7 +259,7 @@ export class SocketMemory implements Disposable {
       if (movedBytes === null || nowMs - takenMs < STALL_MS) return false;
     if (!this.#readSizes()) return false;
     const grownBytes = Math.max(this.#addedBytes, this.#machineBytes - this.#measuredMachineBytes);
-    return this.#boundBytes + grownBytes < this.#toleratedBytes;
+    return this.#boundBytes + grownBytes < this.#leftBytes(PRESSURE_PART);
   }
 
   /** False if no file descriptor is free. */
@@ -296,7 +311,8 @@ export class SocketMemory implements Disposable {
 
   /** It blocks the thread. An asynchronous read takes a turn of the event loop for every 27 rows, and is outdated by its end. */
   #readTables(nowMs: number): void {
-    for (const [socket, entry] of this.#sockets) this.#sockets.set(socket, entry ?? entryOf(socket));
+    for (const [socket, entry] of this.#sockets)
+      this.#sockets.set(socket, entry ?? entryOf(socket, this.#options.kernel));
     const entries = [...this.#sockets.values(), ...this.#clients.values()].filter((entry) => entry !== null);
     const rows = this.#options.kernel.queues(new Set(entries.map(({ family }) => family)));
     this.#tablesMs = nowMs;
@@ -307,7 +323,7 @@ export class SocketMemory implements Disposable {
     for (const [client, { inode }] of this.#clients) {
       client.measured(rows.get(inode) ?? EMPTY, nowMs);
       if (this.#isActive(client)) this.#restingBytes -= client.queues.unsentBytes;
-      if (client.movedBytes === null) this.#arbiter.forget(client);
+      if (client.movedBytes === null || !client.canReset) this.#arbiter.forget(client);
       else this.#arbiter.watch(client);
     }
   }
@@ -327,13 +343,11 @@ export class SocketMemory implements Disposable {
   }
 
   #makeRoom(): void {
-    const wantedBytes = Math.max(RESERVE_BYTES, WANTED_PART * this.#roomBytes);
-    const keptBytes = this.#lacksRoom ? this.#roomBytes - wantedBytes : this.#toleratedBytes;
+    const keptBytes = this.#leftBytes(this.#lacksRoom ? ROOM_PART : PRESSURE_PART);
     this.#lacksRoom = false;
     // Each stalled reader helps, even if all together do not free enough.
     this.#arbiter.take(() => Number(this.#heldBytes > keptBytes));
-    const { limitBytes, arbiters } = this.#options;
-    const maxBytes = Math.max(3 * RESERVE_BYTES, EXHAUSTED_PART * limitBytes - this.#residentBytes);
+    const maxBytes = this.#leftBytes(EXHAUSTED_PART, 3 * RESERVE_BYTES);
     if (this.#heldBytes <= maxBytes) return;
     const backlogOf = (client: ClientSocket): number => client.held - client.recentBytes;
     const clients = [...this.#clients.keys()].filter((one) => one.held > BACKLOG_MIN_BYTES && one.canReset);
@@ -341,7 +355,7 @@ export class SocketMemory implements Disposable {
       if (this.#heldBytes <= maxBytes) return;
       const { address, held, takenMs } = client;
       const stalledMs = Math.max(0, Math.round(this.#tablesMs - takenMs));
-      arbiters.onEviction({ resource: 'sockets', client: address, held, stalledMs });
+      this.#options.arbiters.onEviction({ resource: 'sockets', client: address, held, stalledMs });
       client.evict();
     }
   }
@@ -360,9 +374,9 @@ export class SocketMemory implements Disposable {
 const sizeOf = ({ unsentBytes, unreadBytes }: Queues): number => unsentBytes + UNREAD_FACTOR * unreadBytes;
 
 /** Null unless the socket is connected. */
-function entryOf(socket: Socket): Entry | null {
+function entryOf(socket: Socket, kernel: Kernel): Entry | null {
   const fd = tcpHandleOf(socket)?.fd ?? -1;
   const family = socket.connecting ? undefined : socket.localFamily;
   if (fd < 0 || (family !== 'IPv4' && family !== 'IPv6')) return null;
-  return { inode: fstatSync(fd).ino, family };
+  return { inode: kernel.inodeOf(fd), family };
 }

@@ -1,5 +1,5 @@
 // What Linux reports about the buffers of TCP sockets. Node has no API for it.
-import { readFileSync } from 'node:fs';
+import { fstatSync, readFileSync } from 'node:fs';
 import type { Socket } from 'node:net';
 
 /** By address family. They list all sockets of the network namespace, including those of the pod's other containers. */
@@ -44,19 +44,21 @@ export interface Kernel {
   readonly sendBufferBytes: number;
   /** The buffers of all TCP sockets of the machine. It takes microseconds, and is an upper bound for those of this process. */
   machineBytes(): number;
+  inodeOf(fd: number): number;
   /** By inode. It takes milliseconds for each family, because the kernel passes over the sockets of the whole machine. */
   queues(families: Iterable<keyof typeof TABLES>): Map<number, Queues>;
 }
 
 const read = (file: string): string => readFileSync(file, 'latin1');
 
-/** Null on other systems than Linux, and if /proc is hidden. The methods throw if no file descriptor is free. */
+/** Null on other systems than Linux, if /proc is hidden, and under gVisor, which has no /proc/net/sockstat. The methods throw if no file descriptor is free. */
 export function openKernel(): Kernel | null {
   try {
     const pageBytes = 1024 * Number(PAGE_SIZE.exec(read('/proc/self/smaps'))?.[1] ?? 4);
     const kernel: Kernel = {
       sendBufferBytes: Number(read('/proc/sys/net/ipv4/tcp_wmem').trim().split(/\s+/)[2]),
       machineBytes: () => pageBytes * Number(/^TCP:.* mem (-?\d+)/m.exec(read('/proc/net/sockstat'))?.[1]),
+      inodeOf: (fd) => fstatSync(fd).ino,
       queues: (families) => new Map([...families].flatMap((family) => [...rowsOf(read(TABLES[family]))])),
     };
     return Number.isFinite(kernel.sendBufferBytes + kernel.machineBytes()) ? kernel : null;

@@ -4,6 +4,7 @@ import { once } from 'node:events';
 import { get, type IncomingMessage } from 'node:http';
 import { type TestContext, test } from 'node:test';
 import { sharedConsul } from '../../support/consul.ts';
+import type { LoggerProcess } from '../../support/logger-process.ts';
 import { Loggers } from '../../support/loggers.ts';
 import { queuedBytesAt, WITHOUT_TABLES } from '../../support/socket-queues.ts';
 import { STALLED_READERS, StalledClients } from '../../support/stalled-clients.ts';
@@ -13,6 +14,9 @@ const consul = sharedConsul();
 const MiB = 2 ** 20;
 /** The process seems to take 430 of 512 MiB, which leaves its socket buffers the least room: 24 MiB. */
 const SIZES = `process.constrainedMemory=()=>${512 * MiB};process.memoryUsage.rss=()=>${430 * MiB}`;
+/** As under gVisor (runsc 20221219), which has no /proc/net/sockstat and shows no memory limit. */
+const SANDBOX = `import fs from 'node:fs';import { syncBuiltinESMExports } from 'node:module';const read=fs.readFileSync;
+fs.readFileSync=(file,...rest)=>read(String(file).endsWith('/sockstat')&&'/proc/none'||file,...rest);syncBuiltinESMExports();process.constrainedMemory=()=>0`;
 /** Without the limit, each reader takes about 4 MiB. */
 const READERS = 40;
 const QUEUED_MAX_BYTES = 50 * MiB;
@@ -46,9 +50,16 @@ async function offsetsIn(response: IncomingMessage): Promise<number[]> {
   return rows.map((row) => JSON.parse(row).offset);
 }
 
-async function filledLogger(t: TestContext) {
-  const nodeArguments = ['--import', `data:text/javascript,${SIZES}`];
-  const loggers = await Loggers.start(t, { consulUrls: consul().urls, count: 1, kafka: true, nodeArguments });
+function startWith(t: TestContext, preload: string, environment = {}): Promise<Loggers> {
+  const nodeArguments = ['--import', `data:text/javascript,${preload}`];
+  return Loggers.start(t, { consulUrls: consul().urls, count: 1, kafka: true, nodeArguments, environment });
+}
+
+const isWarned = ({ lines }: LoggerProcess): boolean =>
+  lines.some((line) => line.includes('"event":"socket-buffers-unlimited"'));
+
+async function filledLogger(t: TestContext, environment = {}) {
+  const loggers = await startWith(t, SIZES, environment);
   const logger = await loggers.inSync();
   for (let count = 0; count < RECORDS; count += RECORDS_PER_APPEND) await append(logger.api);
   let peakBytes = 0;
@@ -67,6 +78,7 @@ async function filledLogger(t: TestContext) {
         logger.lines.some((line) => line.includes('"resource":"sockets"')),
       );
       sample();
+      assert.ok(!isWarned(logger));
       assert.ok(peakBytes < QUEUED_MAX_BYTES, `${peakBytes} bytes were queued`);
     },
   };
@@ -91,4 +103,17 @@ test('stalled Kafka consumers stay within the limit', ON_LINUX, async (t) => {
   const { logger, topic, assertUnharmed } = await filledLogger(t);
   using _ = new StalledClients(portOf(logger.kafka), READERS, STALLED_READERS['kafka-consumer'](topic));
   await assertUnharmed();
+});
+
+test('with DLOG_LIMIT_SOCKET_BUFFERS=false, stalled readers fill their buffers', ON_LINUX, async (t) => {
+  const { logger } = await filledLogger(t, { DLOG_LIMIT_SOCKET_BUFFERS: 'false' });
+  using _ = new StalledClients(portOf(logger.api), READERS, STALLED_READERS.read());
+  await until('the buffers exceed the limit', () => queuedBytesAt(portOf(logger.api)) > 2 * QUEUED_MAX_BYTES);
+  assert.ok(!isWarned(logger));
+});
+
+test('a logger that cannot measure its socket buffers warns, and serves', ON_LINUX, async (t) => {
+  const logger = await (await startWith(t, SANDBOX)).inSync();
+  await until('it warns', () => isWarned(logger));
+  await append(logger.api);
 });

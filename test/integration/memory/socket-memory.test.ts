@@ -205,18 +205,18 @@ describe('socket buffers under a memory limit', { skip: WITHOUT_TABLES }, () => 
     });
   }
 
-  test('stalled readers are disconnected when another reader lacks room', async (t) => {
+  test('readers that pause beyond the room stay while another reader is served, and get all their data', async (t) => {
     const { pairs, govern, queuedBytes, evictions, state, arbiters, tables } = await sceneOf(t, 41, SMALL);
     const [healthy, ...stalled] = pairs as [Pair, ...Pair[]];
     govern(pairs);
-    for (const { served } of stalled) pour(served, 2 * MiB);
+    for (const { served } of stalled) pour(served, 2 * MiB, () => served.end());
     await until('the buffers are full', () => queuedBytes() > 50 * MiB);
-    state.residentBytes = 340 * MiB;
+    state.residentBytes = 320 * MiB;
     await until('they have stalled', () => arbiters.all[0]?.stalledCount === stalled.length);
+    await transfer(healthy, 32 * MiB);
     await tables(1);
     assert.deepEqual(evictions, []);
-    await transfer(healthy, 32 * MiB);
-    await until('some are disconnected', () => evictions.length > 0);
+    for (const { client } of stalled) assert.equal(await bytesUntilEnd(client), 2 * MiB);
   });
 
   test('a short connection keeps its descriptor after the close only if the machine has large buffers', async (t) => {
@@ -285,8 +285,13 @@ describe('socket buffers under a memory limit', { skip: WITHOUT_TABLES }, () => 
     t.mock.method(performance, 'now', () => now() + skippedMs);
     await tables(1);
     assert.equal(await bytesUntilEnd(paused.client), MiB);
-    skippedMs *= 2;
-    await until('the other descriptor is closed', () => !isOpen());
+    assert.ok(isOpen());
+    // The client's kernel may take a little more at any time, and that begins the wait again.
+    while (isOpen()) {
+      assert.ok(skippedMs < 120 * 60_000, 'the other descriptor is still open');
+      skippedMs += 11 * 60_000;
+      await tables(1);
+    }
   });
 
   test('a closed socket frees its descriptor and loses no data while the tables cannot be read', async (t) => {
