@@ -29,7 +29,7 @@ export const LAYERS: readonly Readonly<Record<string, readonly string[]>>[] = [
   { load: ['index.ts'] },
   {
     client: ['index.ts', 'internal.ts'],
-    page: ['continued.js', 'line.js', 'pod-lines.js', 'trouble-groups.js'],
+    page: ['continued.js', 'line.js', 'pod-lines.js', 'shares.js', 'trouble-groups.js'],
   },
   { contract: ['*'], 'config.ts': [] },
   { batch: ['*'] },

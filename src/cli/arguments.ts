@@ -9,6 +9,7 @@ import { isBaseUrl } from '../lib/option-values.ts';
 import { TOPIC_NAME, withoutUserInfo } from '../lib/text.ts';
 import { VERSION } from '../version.ts';
 import { commandsOf, defineCommands, nameOf } from './command-line.ts';
+import { AFTER_CONTEXT_ADVICE } from './commands/search.ts';
 import type { Behaviour, Invocation } from './context.ts';
 import { behaviourOf, type Parent } from './definition.ts';
 import { CliError } from './failures.ts';
@@ -38,7 +39,7 @@ const COMMON_OPTIONS = '\nFor --url, --kube, --json and other options of every c
 /** For the flags that a command lacks. */
 const ADVICE: Readonly<Record<string, string>> = {
   search: 'To exclude a term, write NOT in place of -.',
-  logs: 'Times, pods and all containers are the default. For --since-time write --since, for --output --plain or --json, and for --as a --context. For the lines around a match, use dlog search -C.',
+  logs: 'Times, pods and all containers are the default. For --since-time write --since, for --output --plain or --json, and for --as a --context. For the lines around a match, use dlog search -C, and for --template dlog search --format.',
 };
 
 type Environment = Readonly<Record<string, string | undefined>>;
@@ -120,6 +121,8 @@ function usageErrorOf({ code, message }: CommanderError, command: Parent): Usage
       `For a topic, write --topic ${word}.`,
     );
   const [problem = '', suggestion = ''] = message.replace(/^error: /, '').split(/\n(?=\(Did you mean .*\)$)/);
+  if (code === 'commander.optionMissingArgument' && problem.includes('--after-context'))
+    return new UsageError(problem, nameOf(command), AFTER_CONTEXT_ADVICE);
   const lacksFlag = (command.name() === 'logs' ? /^unknown option/ : /^unknown option '-[^-]/).test(problem);
   const advice = (lacksFlag && ADVICE[command.name()]) || suggestion.replace(/^\(|\)$/g, '');
   return new UsageError(withoutUserInfo(problem), nameOf(command), advice);

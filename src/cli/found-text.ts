@@ -14,6 +14,7 @@ import {
   withoutColours,
   writtenName,
 } from '../page/line.js';
+import { quantityText } from './numbers.ts';
 import { jsonLine } from './output.ts';
 import { type PrintOptions, printerOf, rowOf } from './record-text.ts';
 
@@ -54,6 +55,8 @@ export interface FoundPrintOptions extends PrintOptions {
   readonly isPlain?: boolean;
   /** Message and fields as on the page, also in a pipe. */
   readonly showsFields?: boolean;
+  /** That of `measure` in records that are sorted by a field. */
+  readonly unit?: string | null;
   /** False if all lines are from one namespace. */
   readonly namesNamespace: boolean;
 }
@@ -73,9 +76,15 @@ export function foundPrinterOf(
       records.map(({ topic, source }) => (source?.pod || options.showsFields ? '' : (topic ?? ''))),
     );
     const writers = writerColumn(records.map((record) => writerOf(record, options.namesNamespace)));
+    const measures = columnOf(NAME_COLUMNS_MAX)(
+      records.map(({ measure }) =>
+        measure === undefined ? '' : quantityText(measure, options.unit ?? null),
+      ),
+    );
     return records.map((record, at) => {
       const pod = record.source?.pod && clusterPrefixOf(record) + record.source.pod;
       const names = [
+        ...(measures[at] ? [styleText('bold', measures[at])] : []),
         ...(topics[at] ? [styleText('blue', topics[at])] : []),
         ...(writers[at] ? [styleText(pod === undefined ? 'cyan' : colourOf(pod), writers[at])] : []),
       ];
@@ -203,6 +212,7 @@ function foundJson(record: Folded, role?: LineRole): string {
     message,
     source,
     line,
+    measure: record.measure,
     repeats: record.repeats,
     context: role === 'context' || undefined,
   });

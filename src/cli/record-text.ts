@@ -1,12 +1,13 @@
 // How dlog tail prints a record: as its value, as a line for people, as JSON, or by the template of --format.
 
 import { styleText } from 'node:util';
-import type { ReadRecord } from '../client/index.ts';
+import type { FoundRecord, ReadRecord } from '../client/index.ts';
 import { oneLine, type TextOrBytes } from '../lib/text.ts';
+import { fieldsNamed } from '../page/line.js';
 import { jsonLine } from './output.ts';
 
 /** It names its partition if its topic has several. */
-export type PrintedRecord = ReadRecord & { readonly partition?: number };
+export type PrintedRecord = ReadRecord & Partial<FoundRecord>;
 type Print = (record: PrintedRecord) => TextOrBytes;
 
 const sizeOf = (field: TextOrBytes | null): string => String(field === null ? -1 : Buffer.byteLength(field));
@@ -40,12 +41,28 @@ export const FORMAT_FIELDS: Readonly<Record<string, readonly [meaning: string, p
 };
 
 /** A template's fixed texts and fields. */
-export type Template = readonly (string | Print)[];
+export type Template = readonly (string | (Print & { readonly field?: string }))[];
+
+/** Whether it has a `%{name}`, which only the rows of a search can fill. */
+export const namesFields = (template: Template = []): boolean =>
+  template.some((part) => typeof part !== 'string' && part.field !== undefined);
+
+/** Empty if the line lacks the field. The values of an array are joined by commas. */
+function fieldText(record: PrintedRecord, name: string): TextOrBytes {
+  if (name === 'level' || name === 'service' || name === 'message') return record[name] ?? '';
+  const values = fieldsNamed({ fields: record.fields, source: record.source }, name).map(
+    ({ value }) => value,
+  );
+  return values.length === 0 && name === 'line' ? (record.line ?? record.value ?? '') : values.join();
+}
 
 /** Throws Error for an unknown field. The template ends with a newline, unless it ends with another control character. */
 export function templateOf(format: string): Template {
-  const parts = format.split(/%(.?)/su).map((part, at) => {
+  const parts = format.split(/%(\{[^{}]+\}|.?)/su).map((part, at) => {
     if (at % 2 === 0) return part;
+    const name = /^\{(.+)\}$/s.exec(part)?.[1];
+    if (name !== undefined)
+      return Object.assign((record: PrintedRecord) => fieldText(record, name), { field: name });
     const field = Object.hasOwn(FORMAT_FIELDS, part) ? FORMAT_FIELDS[part] : undefined;
     if (field === undefined)
       throw new Error(`Unknown field %${part}: expected %${Object.keys(FORMAT_FIELDS).join(', %')}.`);

@@ -39,6 +39,7 @@ export {
   type Transfer,
 } from './log-client.ts';
 export { Producer, type ProducerOptions, type Resumed } from './producer.ts';
+export type { SearchTop, TopOptions } from './ranking.ts';
 export type {
   ContextOptions,
   FollowSearchOptions,

@@ -30,6 +30,7 @@ import { type ReadRecord, type ReadResult, rowsOf, type ShapeOf } from './answer
 import { type Call, jsonCall } from './attempt.ts';
 import { Connection } from './connection.ts';
 import { headerOf } from './http.ts';
+import { type SearchTop, type TopOptions, topOf } from './ranking.ts';
 import {
   type ContextOptions,
   contextOf,
@@ -246,10 +247,16 @@ export class LogClient implements AsyncDisposable {
     return contextOf(this.connection, record, options);
   }
 
+  /** Returns the matches with the highest or lowest numbers, durations or sizes in a field. */
+  searchTop(field: string, options: TopOptions = {}): Promise<SearchTop> {
+    return topOf(this.connection, field, options);
+  }
+
   /** Groups the matches of a query by fields, counts them, and measures a number, duration or size. */
   searchStats(options: StatsOptions = {}): Promise<SearchStats> {
-    const { by, field, percentiles, sort, limit, buckets } = options;
-    return tally(this.connection, 'stats', options, { by, field, percentiles, sort, limit, buckets });
+    const { by, field, distinct, share, percentiles, sort, limit, buckets } = options;
+    const parameters = { by, field, distinct, share, percentiles, sort, limit, buckets };
+    return tally(this.connection, 'stats', options, parameters);
   }
 
   /** Returns the fields of the matches of a query, with their most frequent values. */

@@ -75,6 +75,8 @@ export interface FoundRecord extends ReadRecord {
   readonly source?: NonNullable<SearchRow['source']>;
   /** The line as it was written. Omitted if that is `value`. */
   readonly line?: string;
+  /** Only from `searchTop`: the value of its field, in the `unit` of the result. */
+  readonly measure?: number;
   readonly highlights?: Highlights;
   readonly fields?: readonly {
     readonly name: string;
@@ -179,6 +181,7 @@ function foundOf(text: string, line: unknown): FoundRecord {
     message,
     source,
     line: written,
+    measure,
     highlights,
     fields,
   } = checked<SearchRow>(line, FOUND);
@@ -192,12 +195,13 @@ function foundOf(text: string, line: unknown): FoundRecord {
     message,
     ...(isObject(source) && { source }),
     ...(typeof written === 'string' && { line: written }),
+    ...(typeof measure === 'number' && { measure }),
     ...(highlights && { highlights }),
     ...(fields && { fields }),
   };
 }
 
-async function rowsAndEndOf<End>(
+export async function rowsAndEndOf<End>(
   response: HttpResponse,
   limit: number,
   endShape: Parameters<typeof badField>[1],

@@ -5,7 +5,7 @@ import type { Call } from './attempt.ts';
 import type { Connection } from './connection.ts';
 import { type MatchOptions, OVERRUN_MS, PROGRESS, pathOf, SEARCH_MS } from './search.ts';
 
-interface TallyOptions extends MatchOptions {
+export interface TallyOptions extends MatchOptions {
   /** After this, the answer covers only the newest records, and is not `complete`. 30 s by default and at most. */
   readonly timeoutMs?: number | undefined;
   /** That of an answer that ran out of time. With the same other options, the next answer covers more, and replaces it. */
@@ -31,10 +31,14 @@ export interface StatsOptions extends TallyOptions {
   readonly by?: readonly string[] | undefined;
   /** The field to measure. */
   readonly field?: string | undefined;
+  /** Counts the different values of this field in each group. */
+  readonly distinct?: string | undefined;
+  /** A second query. Each group gets the share of its records that also match it. */
+  readonly share?: string | undefined;
   /** 50, 95 and 99 by default. */
   readonly percentiles?: readonly number[] | undefined;
   /** The largest groups by this come first; `count` by default. */
-  readonly sort?: 'count' | 'sum' | 'avg' | 'min' | 'max' | `p${number}` | undefined;
+  readonly sort?: 'count' | 'sum' | 'avg' | 'min' | 'max' | 'distinct' | 'share' | `p${number}` | undefined;
   /** Of groups; 20 by default. */
   readonly limit?: number | undefined;
   /** Also divides each group into at most so many buckets of time. */
@@ -82,25 +86,40 @@ const LISTS = {
 /** Fits the loggers' limit of 10,000 values, if they are all control characters. */
 const MAX_TALLY_BYTES = 20 * 1024 * 1024;
 
+export const SUMMARY = { ...PROGRESS, matches: whole, complete: flag };
+
 /** `more` has the parameters of this kind. */
-export async function tally<Result>(
+export function tally<Result>(
   connection: Connection,
   kind: keyof typeof LISTS,
   options: TallyOptions,
   more: object,
 ): Promise<Result> {
+  const shape: object = { ...SUMMARY, [LISTS[kind]]: Array.isArray };
+  return aggregate(connection, `/search/${kind}`, options, more, (response) =>
+    objectOf(response, shape, MAX_TALLY_BYTES),
+  );
+}
+
+/** One request of an aggregation. */
+export async function aggregate<Result>(
+  connection: Connection,
+  route: string,
+  options: TallyOptions,
+  more: object,
+  consume: Call<Result>['consume'],
+): Promise<Result> {
   const { topicPath, requestTimeoutMs } = connection.settings;
   const { cursor, signal } = options;
-  const shape = { ...PROGRESS, matches: whole, complete: flag, [LISTS[kind]]: Array.isArray };
   const timeout =
     options.timeoutMs === undefined ? undefined : Math.ceil(Math.min(options.timeoutMs, SEARCH_MS));
   // A logger that freezes in the middle of a long count is left in time for another to go on.
   const waitMs = cursor === undefined ? SEARCH_MS : (timeout ?? SEARCH_MS) + OVERRUN_MS;
   const call: Call<Result> = {
     method: 'GET',
-    path: pathOf(topicPath, `/search/${kind}`, options, { ...more, timeout, cursor }),
+    path: pathOf(topicPath, route, options, { ...more, timeout, cursor }),
     timeoutMs: waitMs + requestTimeoutMs,
-    consume: (response) => objectOf(response, shape as object, MAX_TALLY_BYTES),
+    consume,
   };
   const leaderOnly = options.linearizable === true;
   return (await connection.exchange(call, { signal, leaderOnly, repeatable: true })).value;

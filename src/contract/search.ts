@@ -33,6 +33,9 @@ export const STATISTICS = ['count', 'sum', 'avg', 'min', 'max'] as const;
 /** The defaults and the highest values of the parameters. */
 export const SEARCH_PARAMETERS = {
   limit: { default: 100, max: 100_000 },
+  ranking: { default: 100, max: 1_000 },
+  /** A group with more distinct values gets an estimate. */
+  distinct: { exact: 100_000 },
   buckets: { default: 60, max: 1_000 },
   values: { default: 10, max: 1_000 },
   series: { default: 10, max: 100 },
@@ -81,6 +84,10 @@ export const SEARCH_ROW = object(
       ...text,
       description: 'The whole line as its program wrote it. Omitted if that is the value of the record',
     },
+    measure: {
+      ...number,
+      description: "With `highest` or `lowest`: the field's value, in the `unit` of `end`",
+    },
     highlights,
     fields: {
       type: 'array',
@@ -98,6 +105,7 @@ export const SEARCH_ROW = object(
     'service',
     'source',
     'line',
+    'measure',
     'highlights',
     'fields',
   ],
@@ -171,12 +179,6 @@ export const SEARCH_END = object(
 );
 export interface SearchEnd extends ValueOf<typeof SEARCH_END> {}
 
-export const SEARCH_LINE = {
-  description: 'A row, progress if it was asked for, or the last line. An answer without `end` was cut off',
-  oneOf: [SEARCH_ROW, object({ progress: SEARCH_PROGRESS }), object({ end: SEARCH_END })],
-};
-export type SearchLine = SearchRow | { readonly progress: SearchProgress } | { readonly end: SearchEnd };
-
 export const CONTEXT_END = object(
   {
     source: {
@@ -212,6 +214,35 @@ const summary = {
   ...SEARCH_PROGRESS.properties,
 } as const;
 const OPTIONAL_IN_SUMMARY = ['cursor', 'hints', 'reachedTime'] as const;
+
+const unit = {
+  ...textOrNull,
+  description: '`ms` for durations, `bytes` for sizes, null for plain numbers',
+} as const;
+
+/** Ends a search with `highest` or `lowest`, which is an aggregation. */
+export const RANKING_END = object(
+  {
+    unit,
+    measured: { ...count, description: 'The values of the field in `unit`, among all matches' },
+    error: FAILURE,
+    ...summary,
+  },
+  ['error', ...OPTIONAL_IN_SUMMARY],
+);
+export interface RankingEnd extends ValueOf<typeof RANKING_END> {}
+
+export const SEARCH_LINE = {
+  description: 'A row, progress if it was asked for, or the last line. An answer without `end` was cut off',
+  oneOf: [
+    SEARCH_ROW,
+    object({ progress: SEARCH_PROGRESS }),
+    object({ end: SEARCH_END }),
+    object({ end: RANKING_END }),
+  ],
+};
+/** Without `highest` and `lowest`. */
+export type SearchLine = SearchRow | { readonly progress: SearchProgress } | { readonly end: SearchEnd };
 
 const stepMs = { ...positive, description: 'The width of each bucket' } as const;
 const bucketTime = { ...time, description: 'The start of the bucket, a multiple of `stepMs`' } as const;
@@ -270,12 +301,30 @@ const measures = {
     additionalProperties: number,
     description: 'By percent: the lowest value that at least this share of the values does not exceed',
   },
+  distinct: { ...count, description: 'With `distinct`: the different values of that field' },
+  distinctError: {
+    ...number,
+    description: '0 if `distinct` is exact, or else the relative error of that estimate',
+  },
+  shareCount: { ...count, description: 'With `share`: the records that also match that query' },
+  share: { ...number, description: '`shareCount` divided by `count`. Omitted if that is 0' },
 } as const;
-const OF_FIELD = ['measured', 'sum', 'avg', 'min', 'max', 'percentiles'] as const;
+const ON_REQUEST = [
+  'measured',
+  'sum',
+  'avg',
+  'min',
+  'max',
+  'percentiles',
+  'distinct',
+  'distinctError',
+  'shareCount',
+  'share',
+] as const;
 
 export const SEARCH_STATS = object(
   {
-    unit: { ...textOrNull, description: '`ms` for durations, `bytes` for sizes, null for plain numbers' },
+    unit,
     stepMs,
     groups: {
       type: 'array',
@@ -287,10 +336,10 @@ export const SEARCH_STATS = object(
           buckets: {
             type: 'array',
             description: 'With `buckets`: the same over time, the oldest first and without gaps',
-            items: object({ time: bucketTime, ...measures }, OF_FIELD),
+            items: object({ time: bucketTime, ...measures }, ON_REQUEST),
           },
         },
-        [...OF_FIELD, 'buckets'],
+        [...ON_REQUEST, 'buckets'],
       ),
     },
     groupCount: { ...count, description: 'Groups before `limit`; a lower bound unless `exact`' },
@@ -424,6 +473,7 @@ export const SEARCH_SCHEMAS = {
   SearchRow: SEARCH_ROW,
   SearchProgress: SEARCH_PROGRESS,
   SearchEnd: SEARCH_END,
+  RankingEnd: RANKING_END,
   SearchLine: SEARCH_LINE,
   SearchCounts: SEARCH_COUNTS,
   SearchValues: SEARCH_VALUES,

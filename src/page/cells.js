@@ -74,15 +74,17 @@ export function podOf(source, { hasCluster, hasNamespace, hasContainer } = {}) {
   const [start, end] = short[1] === '' ? splitEnd(pod) : short;
   const title = inOrder([cluster, namespace, pod, container].filter(Boolean).join(' / '));
   const quiet = (/** @type {string} */ text) => element('span', { className: 'quiet' }, inOrder(text));
-  return element(
+  const made = element(
     'bdi',
     { className: `pod ${colourOf(`${cluster ?? ''}${namespace}/${pod}`)}`, title },
-    cluster ? quiet(`${cluster}/`) : '',
+    cluster ? element('span', { className: 'quiet pod-cluster' }, inOrder(`${cluster}/`)) : '',
     hasNamespace && namespace ? quiet(`${namespace}/`) : '',
     element('span', {}, inOrder(start)),
     inOrder(end),
     hasContainer && container ? quiet(` ${container}`) : '',
   );
+  if (cluster) made.style.setProperty('--cluster', `${cluster.length + 1}ch`);
+  return made;
 }
 
 /**

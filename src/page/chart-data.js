@@ -3,7 +3,7 @@ import { withTerm } from './filters.js';
 import { showPlot } from './histogram.js';
 import { withFailed } from './requests.js';
 import { findRows, summaryOf, wholeSummaryOf } from './search.js';
-import { PERCENTILES, plotOfCounts, plotOfStatistics, SERIES_MAX } from './series.js';
+import { parametersFor, plotOfCounts, plotOfStatistics, SERIES_MAX } from './series.js';
 import { narrowed, periodWithoutStrays } from './strays.js';
 import { between } from './view.js';
 
@@ -46,7 +46,7 @@ async function plotOf(view, loading) {
   const [by] = view.by;
   const grouped = { by: by ?? null, limit: SERIES_MAX, buckets: BUCKETS };
   if (view.stat !== 'count') {
-    const more = { ...grouped, field: view.field, percentiles: PERCENTILES.join(), sort: view.stat };
+    const more = { ...grouped, ...parametersFor(view), sort: view.stat };
     const answer = await wholeSummaryOf('stats', view, more, loading, (part) =>
       showPlot(plotOfStatistics(part, { ...view, by })),
     );

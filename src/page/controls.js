@@ -104,7 +104,7 @@ const shownBefore = new Set();
 
 /** A named group gets a column when it enters the query. When it leaves, nothing shows it any more. @param {string} next */
 function groupChangesFor(next) {
-  const { q, columns, by, field } = currentView();
+  const { q, columns, by, field, sort } = currentView();
   const former = groupNamesIn(q);
   const names = groupNamesIn(next);
   for (const name of [...columns, ...by, field]) if (!former.includes(name)) shownBefore.add(name);
@@ -113,6 +113,7 @@ function groupChangesFor(next) {
     columns: [...columns.filter(stays), ...names.filter((name) => !former.includes(name))],
     by: by.filter(stays),
     field: stays(field) ? field : '',
+    sort: stays(sort) ? sort : '',
   };
 }
 

@@ -5,8 +5,9 @@ import { byId, element, onClick, say } from './dom.js';
 import { count } from './format.js';
 import { fieldsNamed } from './line.js';
 import { patternsTable } from './patterns.js';
-import { findRows, lineOf } from './search.js';
+import { findRanked, findRows, lineOf } from './search.js';
 import { statisticsTable } from './statistics.js';
+import { isRanked } from './view.js';
 
 /** @import { SearchRow } from '../contract/search.ts' */
 /** @import { View } from './view.js' */
@@ -14,6 +15,8 @@ import { statisticsTable } from './statistics.js';
 
 /** The file is built in this tab's memory. */
 const LINES_MAX = 10_000;
+/** The loggers' limit for lines that are sorted by a field. */
+const RANKED_MAX = 1000;
 const CHARACTERS_MAX = 50_000_000;
 const TIMEOUT_MS = 120_000;
 const TYPES = { text: 'text/plain', ndjson: 'application/x-ndjson', csv: 'text/csv' };
@@ -54,7 +57,7 @@ async function saveLines(view, format) {
     lines.push(line);
     characters += line.length;
   };
-  const isWhole = await findLines(view, onRow);
+  const isWhole = await (isRanked(view) ? findRankedLines : findLines)(view, onRow);
   // A log file reads downwards, and so does a stack trace of many records.
   if (format === 'text' && view.order === 'newest') lines.reverse();
   const names = [
@@ -97,6 +100,14 @@ async function findLines(view, take) {
     if (cursor === null || limit === LINES_MAX) throw error;
   }
   return false;
+}
+
+/** As `findLines`. @param {View} view @param {(row: SearchRow) => void} take */
+async function findRankedLines(view, take) {
+  const found = await findRanked(view, { limit: RANKED_MAX, signal: AbortSignal.timeout(TIMEOUT_MS) });
+  if (!found.complete) throw new Error(found.error?.detail ?? 'not all records were compared');
+  for (const row of found.rows) take(row);
+  return found.rows.length < RANKED_MAX;
 }
 
 /** @param {SearchRow} row @param {Format} format @param {readonly string[]} columns */

@@ -100,10 +100,12 @@ function readingOf({ series, isStacked, format }, first, last) {
   const when = `${times.map(moment).join(' – ')} ${zone(times[0])}`;
   // Percentiles and averages of buckets cannot be added.
   if (!isStacked && first !== last) return when;
-  const parts = series.flatMap(({ name, values }) => {
+  const parts = series.flatMap(({ name, values, isEstimate }) => {
     const known = values.slice(first, last + 1).filter((value) => value !== null);
     const sum = known.reduce((one, other) => one + other, 0);
-    return known.length === 0 || (isStacked && sum === 0) ? [] : `${inOrder(name)} ${format(sum)}`;
+    return known.length === 0 || (isStacked && sum === 0)
+      ? []
+      : `${inOrder(name)} ${isEstimate ? '~' : ''}${format(sum)}`;
   });
   const events = marksIn(first, last).map(({ kind, workload = 'a pod' }) => `; ${kind} of ${workload}`);
   return `${when}: ${parts.join(', ') || 'none'}${inOrder(events.join(''))}`;
@@ -226,7 +228,7 @@ function straysOf({ period }) {
 }
 
 /** @param {Series} series @param {Plot} plot */
-function keyOf({ name, colour, filter, total }, { format }) {
+function keyOf({ name, colour, filter, total, isEstimate }, { format }) {
   const label =
     filter !== null && isFilterable(filter.name, filter.value)
       ? filterButton(filter, name, 'name')
@@ -236,6 +238,6 @@ function keyOf({ name, colour, filter, total }, { format }) {
     {},
     element('i', { className: colour }),
     label,
-    element('span', { className: 'quiet' }, format(total)),
+    element('span', { className: 'quiet' }, `${isEstimate ? '~' : ''}${format(total)}`),
   );
 }

@@ -13,6 +13,7 @@ import { copyLink, lastSearch } from './link.js';
 import { tail } from './live.js';
 import { currentView, go, landOn, whenViewChanges } from './navigation.js';
 import { makeProgress, SLOW_MS, showEnded, showRunning, showStopped } from './progress.js';
+import { RankedSearch } from './ranked-search.js';
 import { RowSearch } from './row-search.js';
 import { addStored, drawRows, makeRows, release, rowCount, showEmpty, showRows, updateRows } from './rows.js';
 import { makeSidebar } from './sidebar.js';
@@ -20,16 +21,17 @@ import { showSources } from './sources.js';
 import { makeStatistics, showChoices } from './statistics.js';
 import { clearSummaries, endSummaries, summarize } from './summaries.js';
 import { clearTrouble, expectTrouble, makeTrouble } from './trouble.js';
-import { ALL_PODS, hasNamespaceTopics, PODS_TOPIC } from './view.js';
+import { ALL_PODS, hasNamespaceTopics, isRanked, PODS_TOPIC } from './view.js';
 
 /** @import { TopicInfo } from '../contract/index.ts' */
+/** @typedef {RowSearch | RankedSearch} Search */
 
 const PAGE_ROWS = 100;
 const DRAW_MS = 250;
 /** The hints that are shown although there are rows. */
 const BESIDE_ROWS = ['higher-level', 'longer-word', 'audit-topic', 'ignored-groups'];
 /** A change of only these properties of the view keeps the rows. */
-const PRESENTATION = ['columns', 'show', 'stat', 'field', 'by', 'zone'];
+const PRESENTATION = ['columns', 'show', 'stat', 'field', 'share', 'by', 'zone'];
 const LIVE_TEXTS = {
   live: 'Live',
   skipping: 'Live, skipping records to keep up',
@@ -43,9 +45,9 @@ const resume = byId('log-resume');
 let topics = [];
 let searching = new AbortController();
 let firstRows = PAGE_ROWS;
-/** @type {RowSearch | null} */
+/** @type {Search | null} */
 let search = null;
-/** The search whose rows are in the table. @type {RowSearch | null} */
+/** The search whose rows are in the table. @type {Search | null} */
 let shown = null;
 /** Ends the live lines, which Stop leaves alone. Null until they begin. @type {AbortController | null} */
 let following = null;
@@ -143,11 +145,11 @@ export async function searchAgain() {
   resume.hidden = true;
   showEmpty(null);
   say(byId('download-note'), '');
-  search = new RowSearch(named(), limit);
+  search = isRanked(currentView()) ? new RankedSearch(named(), limit) : new RowSearch(named(), limit);
   await load(search);
 }
 
-/** Shows the next matches as they come, and the live ones beside a slow search or after a quick one. @param {RowSearch} wanted @param {boolean} [isResumed] */
+/** Shows the next matches as they come, and the live ones beside a slow search or after a quick one. @param {Search} wanted @param {boolean} [isResumed] */
 async function load(wanted, isResumed = false) {
   searching.abort();
   searching = new AbortController();
@@ -195,7 +197,7 @@ async function load(wanted, isResumed = false) {
   await follow(wanted);
 }
 
-/** The counts begin after a quick search, which they would only delay, and beside a slow one. @param {RowSearch} found @param {boolean} isSlow */
+/** The counts begin after a quick search, which they would only delay, and beside a slow one. @param {Search} found @param {boolean} isSlow */
 function showFound(found, isSlow) {
   if (following !== null) return addStored(found.rows, PAGE_ROWS);
   if (shown === found) return updateRows(found.rows);
@@ -204,7 +206,7 @@ function showFound(found, isSlow) {
   summarize(named(), isSlow);
 }
 
-/** Begins the live lines once, when an answer has said where. @param {RowSearch} found */
+/** Begins the live lines once, when an answer has said where. @param {Search} found */
 async function follow({ follow: cursor }) {
   if (following !== null || cursor === undefined || !currentView().live) return;
   following = new AbortController();
@@ -226,9 +228,9 @@ async function follow({ follow: cursor }) {
   });
 }
 
-/** @param {RowSearch} found @param {string} interruption Why it has ended early, or empty. */
+/** @param {Search} found @param {string} interruption Why it has ended early, or empty. */
 function showEnd(found, interruption) {
-  const { missing, hasMore, hints } = found;
+  const { missing, hasMore, hints, summary } = found;
   showFound(found, false);
   const why = (interruption || missing).replace(/\.$/, '');
   const gaps = missing ? ' Matches may be missing between these.' : '';
@@ -236,9 +238,9 @@ function showEnd(found, interruption) {
   say(further, why ? 'Search further' : currentView().order === 'newest' ? 'Older records' : 'Newer records');
   further.hidden = !hasMore;
   further.disabled = false;
-  showEmpty(rowCount() === 0 && !why ? chosenTopics() : null);
+  showEmpty(rowCount() === 0 && !why && !summary ? chosenTopics() : null);
   showHints(hints.filter(({ code }) => rowCount() === 0 || BESIDE_ROWS.includes(code)));
-  if (following === null) state('');
+  if (following === null) state(summary);
 }
 
 /** @param {Refused} error */

@@ -44,8 +44,8 @@ export function whenViewChanges(listener) {
 /** A query that was typed but not yet sent is part of every change. @param {Partial<View>} change */
 export function go(change) {
   const all = query.value === view.q ? change : { q: query.value, ...change };
-  const address = searchOf({ ...view, ...all });
-  view = viewIn(address);
+  view = viewIn(searchOf({ ...view, ...all }));
+  const address = searchOf(view);
   if (address !== location.search || placeIn(location.hash) !== null)
     history.pushState(null, '', location.pathname + address);
   shownAddress = location.search;
@@ -88,4 +88,5 @@ export const findButton = (value, text, className) =>
 /** Adds or removes the column of a field. @param {string} name @returns {Partial<View>} */
 export const toggledColumn = (name) => ({
   columns: view.columns.includes(name) ? view.columns.filter((one) => one !== name) : [...view.columns, name],
+  ...(name === view.sort && { order: 'newest' }),
 });

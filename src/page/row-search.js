@@ -38,6 +38,8 @@ export class RowSearch {
   missing = '';
   /** Those about the query. @type {readonly SearchHint[]} */
   hints = [];
+  /** Only a RankedSearch has one. */
+  summary = '';
 
   /** @param {import('./view.js').View} view @param {number} limit */
   constructor(view, limit) {

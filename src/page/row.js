@@ -49,17 +49,23 @@ export function layoutOf(rows) {
   };
 }
 
-/** The heads of the columns after that of the time. @param {Layout} layout */
-export function headsOf({ hasTopic, hasLevel, source, columns }) {
+/** The heads of the columns after that of the time. A table that can be sorted has `titleOf`. @param {Layout} layout @param {(column: string) => Node | null} [titleOf] */
+export function headsOf({ hasTopic, hasLevel, source, columns }, titleOf) {
   const head = (/** @type {string} */ className, /** @type {(Node | string)[]} */ ...content) =>
     element('th', { scope: 'col', className }, ...content);
   const remove = (/** @type {string} */ name) =>
     viewButton(`Remove the column ${name}`, '×', 'sign', () => toggledColumn(name));
+  const { order, sort } = currentView();
+  const columnHead = (/** @type {string} */ name) => {
+    const made = head('column', titleOf?.(name) ?? element('bdi', {}, inOrder(name)), remove(name));
+    if (titleOf && name === sort) made.ariaSort = order === 'highest' ? 'descending' : 'ascending';
+    return made;
+  };
   return [
     ...(hasLevel ? [head('', 'Level')] : []),
     ...(hasTopic ? [head('', 'Topic')] : []),
     ...(source === null ? [] : [head('', source)]),
-    ...columns.map((name) => head('column', element('bdi', {}, inOrder(name)), remove(name))),
+    ...columns.map(columnHead),
     head('text', 'Message'),
   ];
 }

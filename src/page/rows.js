@@ -1,10 +1,12 @@
-// The table of matches, in the order of their events.
+// The table of matches, in the order of their events or of a numeric column.
 import { token } from './api.js';
 import { byId, element, fill, say } from './dom.js';
 import { zone } from './format.js';
+import { fieldsNamed, inOrder } from './line.js';
 import { currentView, viewButton } from './navigation.js';
 import { closeRow, headsOf, layoutOf, rowOf, walkRows } from './row.js';
 import { continues, withTracesUpright } from './trace.js';
+import { isRanked } from './view.js';
 
 /** @import { TopicInfo } from '../contract/index.ts' */
 /** @import { Row } from './search.js' */
@@ -18,6 +20,8 @@ let rows = [];
 let drawn = new WeakMap();
 let drawnLayout = '';
 let isPressed = false;
+/** The fields that hold numbers, durations or sizes. @type {{ name: string, value: string }[]} */
+let numeric = [];
 
 export function makeRows() {
   walkRows(scroll);
@@ -43,6 +47,12 @@ export function release() {
   for (const row of table.tBodies) closeRow(row);
   scroll.scrollTop = 0;
   byId('main').scrollTop = 0;
+}
+
+/** The columns of these fields can be sorted. @param {readonly string[]} names */
+export function offerSorting(names) {
+  numeric = names.map((name) => ({ name, value: '' }));
+  drawRows();
 }
 
 export const rowCount = () => rows.length;
@@ -82,8 +92,7 @@ export function drawRows() {
   const layout = layoutOf(rows);
   const wanted = JSON.stringify([layout, currentView().zone]);
   if (wanted !== drawnLayout) [drawn, drawnLayout] = [new WeakMap(), wanted];
-  const isNewest = currentView().order === 'newest';
-  const made = withTracesUpright(rows).map((row, at, all) => {
+  const made = (isRanked(currentView()) ? rows : withTracesUpright(rows)).map((row, at, all) => {
     const one = drawn.get(row) ?? rowOf(row, layout);
     drawn.set(row, one);
     one.classList.toggle('continues', continues(row, all[at - 1]));
@@ -94,27 +103,41 @@ export function drawRows() {
   for (const body of [...table.tBodies]) if (!kept.has(body)) body.remove();
   for (const [at, body] of made.entries())
     if (table.tBodies[at] !== body) table.insertBefore(body, table.tBodies[at] ?? null);
-  fill(head, [timeHead(isNewest), ...headsOf(layout)]);
+  fill(head, [timeHead(), ...headsOf(layout, columnTitleOf)]);
   if (hadFocus && !table.contains(document.activeElement)) scroll.focus();
-  table.hidden = rows.length === 0;
+  // The head of an empty sorted list leads back to the order by time.
+  table.hidden = rows.length === 0 && !isRanked(currentView());
 }
 
-/** @param {boolean} isNewest */
-function timeHead(isNewest) {
+/** A button, or null if the column cannot be sorted. The first click shows the highest values. @param {string} name */
+function columnTitleOf(name) {
+  const { order, sort } = currentView();
+  const text = inOrder(name);
+  if (name !== sort && fieldsNamed({ fields: numeric }, name).length === 0) return null;
+  const next = name === sort && order === 'highest' ? 'lowest' : 'highest';
+  const arrow = name !== sort ? '↕' : order === 'highest' ? '↓' : '↑';
+  const button = viewButton(`${text}: show the ${next} first`, `${text} ${arrow}`, 'name', () => ({
+    order: next,
+    sort: name,
+  }));
+  button.id = `log-sort-${currentView().columns.indexOf(name)}`;
+  return button;
+}
+
+function timeHead() {
+  const isByTime = !isRanked(currentView());
+  const isNewest = currentView().order === 'newest';
   const name = `Time (${zone(rows[0]?.time ?? Date.now())})`;
   const order = isNewest ? 'oldest' : 'newest';
   const button = viewButton(
     `${name}: show the ${order} first`,
-    `${name} ${isNewest ? '↓' : '↑'}`,
+    isByTime ? `${name} ${isNewest ? '↓' : '↑'}` : name,
     'name',
     () => ({ order }),
   );
   button.id = 'log-order';
-  return element(
-    'th',
-    { scope: 'col', className: 'time', ariaSort: isNewest ? 'descending' : 'ascending' },
-    button,
-  );
+  const direction = isNewest ? 'descending' : 'ascending';
+  return element('th', { scope: 'col', className: 'time', ariaSort: isByTime ? direction : null }, button);
 }
 
 /** What the table says when it has no rows, and what to do next. @param {readonly TopicInfo[] | null} topics Null hides it. */

@@ -6,7 +6,7 @@ import { sleep } from './dom.js';
 import { asDrawn, isPlainLine, withErasures, withoutCodes, withoutColours } from './line.js';
 import { linesAround } from './pod-lines.js';
 
-/** @import { ContextEnd, SearchChanges, SearchCounts, SearchEnd, SearchFields, SearchPatterns, SearchProgress, SearchRow, SearchStats, SearchValues } from '../contract/search.ts' */
+/** @import { ContextEnd, RankingEnd, SearchChanges, SearchCounts, SearchEnd, SearchFields, SearchPatterns, SearchProgress, SearchRow, SearchStats, SearchValues } from '../contract/search.ts' */
 /** @import { SearchTrouble } from '../contract/trouble.ts' */
 /** @import { Place } from './api.js' */
 /** @import { View } from './view.js' */
@@ -19,6 +19,7 @@ import { linesAround } from './pod-lines.js';
  */
 /** @typedef {{ before: number, after: number, q: string, isAnySource?: boolean, signal?: AbortSignal }} ContextOptions */
 /** @typedef {NonNullable<SearchRow['fields']>[number]} Field */
+/** @typedef {RankingEnd & { rows: SearchRow[] }} Ranked */
 
 /** Of one request for rows. A failover repeats at most this much work. */
 const TIMEOUT = '10s';
@@ -120,6 +121,27 @@ export async function findRows(view, { limit, cursor, timeout = TIMEOUT, signal,
   const start = cursor === null ? { ...scopeOf(view), sort: 'time', order } : { topic, q, cursor };
   const parameters = { ...start, ...SHOWN, limit, progress: true, timeout };
   return eachRow(await get('search', parameters, { signal: bounded(signal) }), onRow, onProgress);
+}
+
+/**
+ * The matches with the highest or lowest values of the view's `sort`. `onPart` gets the best ones so far while a long search goes on.
+ * @param {View} view @param {{ limit: number, signal: AbortSignal, onPart?: (part: Ranked) => void }} options
+ * @returns {Promise<Ranked>}
+ */
+export function findRanked(view, { limit, signal, onPart }) {
+  const ask = async (
+    /** @type {{ cursor: string | undefined, timeoutMs: number }} */ { cursor, timeoutMs },
+  ) => {
+    const step = { cursor: cursor ?? null, timeout: `${timeoutMs}ms` };
+    const parameters = { ...scopeOf(view), [view.order]: view.sort, ...SHOWN, limit, ...step };
+    /** @type {SearchRow[]} */
+    const rows = [];
+    const response = await get('search', parameters, { signal: bounded(signal) });
+    /** @type {RankingEnd} */
+    const end = await eachRow(response, (row) => rows.push(row));
+    return { ...end, rows };
+  };
+  return continued(ask, { firstMs: FIRST_STEP_MS, stepMaxMs: TIMEOUT_MAX_MS, onPart });
 }
 
 /**

@@ -1,9 +1,11 @@
 // Turns counts and statistics over time into what the chart draws.
 import { shortfallOf } from './coverage.js';
 import { compact, count, measure } from './format.js';
+import { distinctErrorOf, shareText } from './shares.js';
 
 /** @import { SearchCounts, SearchStats } from '../contract/search.ts' */
 /** @import { Filter } from './filters.js' */
+/** @typedef {Pick<import('./view.js').View, 'stat' | 'field' | 'share'>} Statistic */
 /**
  * @typedef {object} Series
  * @property {string} name
@@ -11,6 +13,7 @@ import { compact, count, measure } from './format.js';
  * @property {Filter | null} filter What a click on its name adds to the query.
  * @property {(number | null)[]} values One for each bucket.
  * @property {number} total The value for the whole time.
+ * @property {boolean} [isEstimate] Its values are shown with a ~.
  */
 /**
  * @typedef {object} Period The part of a chart that has all lines except the stray ones.
@@ -83,24 +86,40 @@ export function plotOfCounts(answer, by) {
 }
 
 /** @param {Omit<SearchStats['groups'][number], 'by'>} measures @param {string} stat Such as `avg` or `p95`. */
-export function statisticIn({ count: records, sum, avg, min, max, percentiles }, stat) {
-  return { count: records, sum, avg, min, max }[stat] ?? percentiles?.[stat.slice(1)] ?? null;
+export function statisticIn(measures, stat) {
+  const { count: records, sum, avg, min, max, distinct, shareCount: matching, share, percentiles } = measures;
+  const named = { count: records, sum, avg, min, max, distinct, matching, share };
+  return named[/** @type {keyof typeof named} */ (stat)] ?? percentiles?.[stat.slice(1)] ?? null;
 }
 
-/** @param {SearchStats} answer @param {{ stat: string, field: string, by: string | undefined }} wanted @returns {Plot} */
-export function plotOfStatistics(answer, { stat, field, by }) {
+/** What /search/stats must compute for a statistic. @param {Statistic} statistic @returns {Record<string, string>} */
+export function parametersFor({ stat, field, share }) {
+  if (stat === 'count') return {};
+  if (stat === 'share') return { share };
+  return stat === 'distinct' ? { distinct: field } : { field, percentiles: PERCENTILES.join() };
+}
+
+/** @param {Statistic} statistic */
+export function titleOf({ stat, field, share }) {
+  if (stat === 'share') return `share of ${share}`;
+  return stat === 'distinct' ? `distinct values of ${field}` : `${stat} of ${field}`;
+}
+
+/** @param {SearchStats} answer @param {Statistic & { by: string | undefined }} wanted @returns {Plot} */
+export function plotOfStatistics(answer, wanted) {
+  const { stat, by } = wanted;
   const { stepMs = 1, unit, groups, matches, complete, reachedTime } = answer;
   const series = groups.flatMap((group, at) => {
     const total = statisticIn(group, stat);
     const values = group.buckets?.map((bucket) => statisticIn(bucket, stat)) ?? [];
     const looks =
       by === undefined
-        ? { name: `${stat} of ${field}`, colour: 'series-0', filter: null }
+        ? { name: titleOf(wanted), colour: 'series-0', filter: null }
         : named(by, group.by[0] ?? null, at);
-    return total === null ? [] : [{ ...looks, values, total }];
+    return total === null ? [] : [{ ...looks, values, total, isEstimate: distinctErrorOf([group]) > 0 }];
   });
   const times = groups[0]?.buckets?.map(({ time }) => time) ?? [];
-  const format = (/** @type {number} */ value) => measure(value, unit);
+  const format = stat === 'share' ? shareText : (/** @type {number} */ value) => measure(value, unit);
   return {
     stepMs,
     times,

@@ -5,8 +5,11 @@ import { escaped, groupNamesIn, withFilter, withTerm } from './filters.js';
 import { count, measure } from './format.js';
 import { inOrder } from './line.js';
 import { currentView, filterButton, go, isFilterable, typedQuery, viewButton } from './navigation.js';
+import { STATUS_FIELDS } from './requests.js';
+import { offerSorting } from './rows.js';
 import { wholeSummaryOf } from './search.js';
-import { PERCENTILES, statisticIn } from './series.js';
+import { PERCENTILES, parametersFor, statisticIn, titleOf } from './series.js';
+import { distinctErrorOf, shareText } from './shares.js';
 
 /** @import { SearchFields, SearchStats } from '../contract/search.ts' */
 /** @import { Loading } from './search.js' */
@@ -19,8 +22,11 @@ const SOURCES = ['cluster', 'namespace', 'workload', 'pod', 'container', 'node',
 /** These lead to the lines at or above them. */
 const THRESHOLDS = [...PERCENTILES.map((percent) => `p${percent}`), 'max'];
 const MEASURES = ['sum', 'avg', 'min', ...THRESHOLDS];
+/** The columns after the count, for the statistics that need no numeric field. @type {Record<string, string[]>} */
+const COUNTED = { count: [], distinct: ['distinct'], share: ['matching', 'share'] };
 
 const [stat, field] = [byId('chart-stat', HTMLSelectElement), byId('chart-field', HTMLSelectElement)];
+const share = byId('chart-share', HTMLInputElement);
 const groupings = [byId('chart-by', HTMLSelectElement), byId('chart-then', HTMLSelectElement)];
 /** @type {SearchFields['fields']} */
 let fields = [];
@@ -42,14 +48,24 @@ function measurable() {
 
 export const statisticsTable = () => cells;
 
+/** What a statistic needs, until the user chooses. @param {string} statistic @returns {Partial<View>} */
+function likelyChoicesFor(statistic) {
+  const view = currentView();
+  if (statistic === 'count') return {};
+  if (statistic === 'share') {
+    const status = fields.find(({ name, type }) => type === 'number' && STATUS_FIELDS.includes(name));
+    return { share: status === undefined ? 'level:>=error' : `${status.name}:>=500` };
+  }
+  if (statistic === 'distinct') {
+    const names = Object.values(groupable(fields.length)).flat();
+    return { field: names.find((name) => /user|trace/i.test(name)) ?? names[0] ?? 'level' };
+  }
+  return { field: (view.stat !== 'distinct' && view.field) || (measurable()[0]?.name ?? '') };
+}
+
 export function makeStatistics() {
-  stat.addEventListener('change', () => {
-    const [likely] = measurable();
-    go({
-      stat: stat.value,
-      field: stat.value === 'count' ? '' : currentView().field || (likely?.name ?? ''),
-    });
-  });
+  stat.addEventListener('change', () => go({ stat: stat.value, field: '', ...likelyChoicesFor(stat.value) }));
+  share.addEventListener('change', () => go({ share: share.value.trim() }));
   field.addEventListener('change', () => go({ field: field.value }));
   for (const select of groupings)
     select.addEventListener('change', () => go({ by: groupings.map(({ value }) => value).filter(Boolean) }));
@@ -60,20 +76,23 @@ export function showChoices(found = fields) {
   fields = found;
   const view = currentView();
   const isTable = view.show === 'statistics';
+  const numeric = measurable().map(({ name }) => name);
+  offerSorting(numeric);
   for (const option of stat.options)
-    option.disabled = option.value !== 'count' && view.field === '' && measurable().length === 0;
+    option.disabled =
+      MEASURES.includes(option.value) && !MEASURES.includes(view.stat) && numeric.length === 0;
   stat.value = view.stat;
   offer(
     field,
-    {
-      Fields: measurable()
-        .map(({ name }) => name)
-        .sort(),
-    },
+    view.stat === 'distinct' ? groupable(fields.length) : { Fields: numeric.sort() },
     view.field,
     null,
   );
-  byId('chart-of').hidden = view.stat === 'count';
+  byId('chart-of').hidden = view.stat === 'count' || view.stat === 'share';
+  byId('chart-matching').hidden = view.stat !== 'share';
+  // A live search renews the choices, which must not undo what the user is typing.
+  if (share.defaultValue !== view.share)
+    Object.assign(share, { defaultValue: view.share, value: view.share });
   const nothing = view.stat === 'count' ? 'level' : 'nothing';
   for (const [at, select] of groupings.entries())
     offer(select, groupable(), view.by[at] ?? '', at === 0 ? nothing : 'nothing');
@@ -81,7 +100,7 @@ export function showChoices(found = fields) {
 }
 
 /** The source, and the most frequent of the lines' own fields. Most of the envelope only repeats the source. */
-function groupable() {
+function groupable(most = OFFERED_FIELDS_MAX) {
   const named = [...new Set(groupNamesIn(currentView().q))];
   const own = fields.filter(
     ({ name, envelope }) => !envelope && name !== 'message' && ![...SOURCES, ...named].includes(name),
@@ -90,7 +109,7 @@ function groupable() {
     'Named in the query': named,
     Source: SOURCES.filter((source) => fields.some(({ name }) => name === source)),
     'Frequent fields': own
-      .slice(0, OFFERED_FIELDS_MAX)
+      .slice(0, most)
       .map(({ name }) => name)
       .sort(),
   };
@@ -117,21 +136,25 @@ export async function loadTable(view, loading) {
   if (view.show !== 'statistics') return;
   const isCount = view.stat === 'count';
   const by = view.by.length === 0 && isCount ? ['level'] : view.by;
-  const measured = isCount ? {} : { field: view.field, percentiles: PERCENTILES.join() };
-  const more = { ...measured, by, sort: view.stat, limit: GROUPS_MAX };
+  const more = { ...parametersFor(view), by, sort: view.stat, limit: GROUPS_MAX };
   const draw = (/** @type {SearchStats} */ answer) => showTable(answer, { ...view, by });
   draw(await wholeSummaryOf('stats', view, more, loading, draw));
 }
 
 /** Null empties it. @param {SearchStats | null} answer @param {View} view */
 export function showTable(answer, view) {
-  const { by, stat: sortedBy, field: measured } = view;
+  const { by, stat: sortedBy } = view;
   const { groups = [], unit = null, matches = 0 } = answer ?? {};
-  const stats = ['count', ...(sortedBy === 'count' ? [] : MEASURES)];
+  const stats = ['count', ...(MEASURES.includes(sortedBy) ? MEASURES : (COUNTED[sortedBy] ?? []))];
   const heads = stats.map((name) => (name === 'count' || unit === null ? name : `${name}_${unit}`));
+  const isDistinct = sortedBy === 'distinct';
   cells = [
-    [...by, ...heads],
-    ...groups.map((group) => [...group.by, ...stats.map((name) => statisticIn(group, name))]),
+    [...by, ...heads, ...(isDistinct ? ['distinct_error'] : [])],
+    ...groups.map((group) => [
+      ...group.by,
+      ...stats.map((name) => statisticIn(group, name)),
+      ...(isDistinct ? [group.distinctError ?? 0] : []),
+    ]),
   ];
   fill(byId('statistics-head'), [
     ...by.map((name) => element('th', { scope: 'col' }, inOrder(name))),
@@ -145,20 +168,20 @@ export function showTable(answer, view) {
     element(
       'th',
       { scope: 'col', className: 'share' },
-      sortedBy === 'count' ? 'share' : `${sortedBy} of ${inOrder(measured)}`,
+      sortedBy === 'count' ? 'share' : inOrder(titleOf(view)),
     ),
   ]);
   const highest = Math.max(0, ...groups.map((group) => statisticIn(group, sortedBy) ?? 0));
   const rowOf = (/** @type {SearchStats['groups'][number]} */ group) => {
     const bar = element('i');
     bar.style.width = `${Math.round((80 * (statisticIn(group, sortedBy) ?? 0)) / (highest || 1))}%`;
-    const share = sortedBy === 'count' ? `${((100 * group.count) / matches).toFixed(1)} %` : '';
+    const percent = sortedBy === 'count' ? `${((100 * group.count) / matches).toFixed(1)} %` : '';
     return element(
       'tr',
       {},
       ...by.map((name, at) => groupCell(name, group.by[at] ?? null)),
       ...stats.map((name) => element('td', { className: 'number' }, numberOf(group, name, unit, view))),
-      element('td', { className: 'share' }, bar, share),
+      element('td', { className: 'share' }, bar, percent),
     );
   };
   fill(byId('statistics-rows'), groups.map(rowOf));
@@ -167,27 +190,30 @@ export function showTable(answer, view) {
 }
 
 /** @param {SearchStats['groups'][number]} group @param {string} statistic @param {string | null} unit @param {View} view */
-function numberOf(group, statistic, unit, { by, field: measured }) {
+function numberOf(group, statistic, unit, { by, field: measured, share: second }) {
   const amount = statisticIn(group, statistic);
   if (amount === null || statistic === 'count') return count(amount);
-  const text = measure(amount, unit);
+  if (statistic === 'distinct') return `${group.distinctError ? '~' : ''}${count(amount)}`;
+  if (statistic === 'share') return shareText(amount);
+  const isMatching = statistic === 'matching';
+  const text = isMatching ? count(amount) : measure(amount, unit);
   // The API cuts longer values, so a filter would not find them.
   const isSelectable = group.by.every(
     (value, at) => value === null || (value.length < 256 && isFilterable(by[at] ?? '', value)),
   );
-  if (!THRESHOLDS.includes(statistic) || !isSelectable) return text;
+  if (!isSelectable || !(isMatching ? amount > 0 : THRESHOLDS.includes(statistic))) return text;
   const terms = by.map((name, at) => {
     const value = group.by[at] ?? null;
     return value === null ? `NOT ${escaped(name)}:*` : withFilter('', { name, value, isExcluded: false });
   });
-  terms.push(`${escaped(measured)}:>=${amount}${unit ?? ''}`);
+  terms.push(isMatching ? `(${second})` : `${escaped(measured)}:>=${amount}${unit ?? ''}`);
   const button = viewButton(
     inOrder(`${text}: show the lines with ${terms.join(' AND ')}`),
     text,
     'link',
     () => ({
       q: terms.reduce(withTerm, typedQuery()),
-      columns: [...currentView().columns, measured],
+      columns: [...currentView().columns, ...(isMatching ? [] : [measured])],
       show: 'lines',
     }),
   );
@@ -212,11 +238,14 @@ function groupCell(name, value) {
 /** @param {SearchStats} answer */
 function noteOn(answer) {
   const { groups, groupCount, exact, percentileError, complete, matches } = answer;
+  const distinctError = distinctErrorOf(groups);
   return [
     complete && matches === 0 && 'No record matches.',
     groupCount > groups.length && `These are the first ${groups.length} of ${count(groupCount)} groups.`,
     !exact && 'There were too many groups, so counts may be too low.',
     !complete && shortfallNote(answer),
+    distinctError > 0 &&
+      `Numbers with ~ are estimates, within ${shareText(distinctError)} of the exact ones.`,
     percentileError > 0 && `Percentiles are exact to ${(100 * percentileError).toPrecision(1)} %.`,
   ]
     .filter(Boolean)

@@ -7,10 +7,12 @@
  * @property {string} q
  * @property {string} since As the API takes it, or `all`.
  * @property {string} until Empty for now.
- * @property {string} order `newest` or `oldest`, by the event's time.
+ * @property {string} order `newest` or `oldest`, by the event's time, or `highest` or `lowest`, by `sort`.
+ * @property {string} sort A numeric column.
  * @property {string} show `lines`, `patterns` or `statistics`.
- * @property {string} stat What the chart shows: `count`, or a statistic of `field` such as `p95`.
+ * @property {string} stat What the chart shows: `count`, `share`, or a statistic of `field` such as `p95` or `distinct`.
  * @property {string} field
+ * @property {string} share The query whose share of the matches is shown.
  * @property {string} zone `utc`, or empty for the browser's.
  * @property {string[]} by The fields by which statistics are grouped. The chart uses the first.
  * @property {string[]} columns
@@ -23,9 +25,11 @@ const DEFAULTS = {
   since: '1h',
   until: '',
   order: 'newest',
+  sort: '',
   show: 'lines',
   stat: 'count',
   field: '',
+  share: '',
   zone: '',
 };
 const NAMES = /** @type {(keyof typeof DEFAULTS)[]} */ (Object.keys(DEFAULTS));
@@ -37,6 +41,9 @@ const UNITS_MS = { ms: 1, s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 };
 
 /** New lines have no place in a range that has an end, or in a list that begins with the oldest. @param {Omit<View, 'live'>} view */
 const canBeLive = ({ until, order }) => until === '' && order === 'newest';
+
+/** @param {Pick<View, 'order'>} view */
+export const isRanked = ({ order }) => order === 'highest' || order === 'lowest';
 
 /** @param {string} search @returns {View} */
 export function viewIn(search) {
@@ -50,7 +57,11 @@ export function viewIn(search) {
   for (const name of NAMES) view[name] = given.get(name) || DEFAULTS[name];
   view.topic = list('topic').join();
   if (!TABS.includes(view.show)) view.show = DEFAULTS.show;
-  if (view.field === '') view.stat = 'count';
+  if ((view.stat === 'share' ? view.share : view.field) === '') view.stat = 'count';
+  if (view.stat !== 'share') view.share = '';
+  if (!isRanked(view)) view.sort = '';
+  else if (view.sort === '') view.order = DEFAULTS.order;
+  else if (!view.columns.includes(view.sort)) view.columns = [view.sort, ...view.columns];
   // An alert's template knows the time, but cannot subtract from it. So `at` says from when ages count, in seconds since 1970.
   const at = given.get('at') ?? '';
   if (/^\d{10}$/.test(at)) Object.assign(view, fixedPeriod(view, 1000 * Number(at)));

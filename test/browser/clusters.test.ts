@@ -17,9 +17,9 @@ test('a second cluster adds a filter, and its name to each row', async (t) => {
   const [api] = loggers.apis;
   const client = new LogClient({ target: api });
   t.after(() => client.close());
-  async function addCluster(topic: string, cluster: string): Promise<void> {
+  async function addCluster(topic: string, cluster: string, pod = 'db-0'): Promise<void> {
     await client.createTopic(topic, { settings: PODS_SETTINGS });
-    const resource = { ...podOf('shop', 'db-0'), 'k8s.cluster.name': cluster };
+    const resource = { ...podOf('shop', pod), 'k8s.cluster.name': cluster };
     const answer = await fetch(`${api}/v1/logs`, {
       method: 'POST',
       headers: { 'content-type': 'application/json', 'dlog-topic': `${topic}.{namespace}` },
@@ -46,5 +46,11 @@ test('a second cluster adds a filter, and its name to each row', async (t) => {
   await page.locator(CLUSTERS, { hasText: 'prod' }).click();
   await has(page, '.row .pod', ['prod/db-0']);
   assert.match(await queryOf(page).inputValue(), /^cluster:="?prod"?$/);
+
+  await addCluster('remote-pods.prod-eu', 'prod-eu', 'kube-controller-manager-operator-with-a-long-name-0');
+  await page.goto(`${api}/`);
+  await has(page, '.row .pod-cluster', ['prod-eu/', 'prod/', 'central/']);
+  const isCut = (one) => one.scrollWidth > one.clientWidth;
+  assert.equal(await page.locator('.row .pod-cluster').first().evaluate(isCut), false);
   assert.deepEqual(errors, []);
 });

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { runCli } from '../support/cli.ts';
+import { runInProcess } from '../support/cli-in-process.ts';
 import { sharedConsul } from '../support/consul.ts';
 import { Loggers } from '../support/loggers.ts';
 import { RELEASES, release } from '../support/releases.ts';
@@ -22,6 +23,9 @@ const COMMANDS = [
   ['5fe409c4', 'search --count _cause:"quota exceeded"', /^1\n$/],
 ] as const;
 
+/** No release up to ba114533 knows their parameters. */
+const SINCE_0_11 = ['search --highest status', 'stats --distinct level', 'stats --share level:error'];
+
 for (const name of VERSIONS)
   test(`dlog with a logger of ${name}`, async (t) => {
     const { logger: main } = await release(name);
@@ -34,5 +38,10 @@ for (const name of VERSIONS)
       assert.equal(code, isKnown ? 0 : 1, `${command}: ${output}${errors}`);
       assert.match(output, isKnown ? answer : /^$/, command);
       if (!isKnown) assert.match(errors, /runs 0\.[3-5]\.0.*needs 0\.[4-6]\.0 or later/, command);
+    }
+    for (const command of VERSIONS.indexOf(name) <= VERSIONS.indexOf('ba114533') ? SINCE_0_11 : []) {
+      const ran = runInProcess([...command.split(' '), '--url', apis[0]]);
+      assert.match((await ran.done).code, /^(invalid-request|not-found)$/, command);
+      assert.equal(ran.output, '', command);
     }
   });

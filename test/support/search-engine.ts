@@ -148,6 +148,7 @@ export function loggerOf(given, options = {}) {
       return {
         next: (isLate) => withStoppedCpuClock(() => engine.next(id, isLate)),
         aggregation: () => engine.aggregation(id),
+        aggregatedHits: () => engine.aggregatedHits(id),
         [Symbol.dispose]: () => engine.close(id),
       };
     },
@@ -163,7 +164,9 @@ export function loggerOf(given, options = {}) {
       while (!run.isDone) for await (const hit of run.slice(NEVER)) hits.push(hit);
       const { progress, cursor, follow, isComplete } = run;
       const coverage = run.coverage({ gap: 'none', hasTimedOut: false });
-      return { hits, ...progress, cursor, follow, isComplete, coverage, ...(await run.aggregation()) };
+      const aggregation = await run.aggregation();
+      for await (const hit of run.aggregatedHits()) hits.push(hit);
+      return { hits, ...progress, cursor, follow, isComplete, coverage, ...aggregation };
     },
     [Symbol.dispose]: () => rmSync(directory, { recursive: true }),
   };

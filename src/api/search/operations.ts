@@ -102,6 +102,13 @@ export const SEARCH = {
       enum: SEARCH_SORTS,
       default: 'stored',
     }),
+    parameter(
+      'query',
+      'highest',
+      `Return only the rows with the highest values of this field, ${SEARCH_PARAMETERS.ranking.max} at most. Timeout and cursor then work as for statistics`,
+      TEXT,
+    ),
+    parameter('query', 'lowest', 'As `highest`, for the lowest values', TEXT),
     parameter('query', 'cursor', 'Continue an earlier search, with its order, `since` and `until`', TEXT),
     parameter('query', 'timeout', 'When to end with a cursor, such as 2s', { ...WAIT, default: '30s' }),
     ...FORMAT,
@@ -161,12 +168,14 @@ export const STATS = {
     ...COMMON,
     parameter('query', 'by', 'The fields to group by', { ...LIST, maxItems: 5 }),
     parameter('query', 'field', 'The field to measure, such as duration', TEXT),
+    parameter('query', 'distinct', 'Count the different values of this field, such as user', TEXT),
+    parameter('query', 'share', 'Find the share of matches that also match this query', TEXT),
     parameter('query', 'percentiles', 'With `field`: percents; 50, 95 and 99 by default', {
       type: 'array',
       items: { type: 'number', minimum: 0, maximum: 100 },
       maxItems: 10,
     }),
-    parameter('query', 'sort', 'count, sum, avg, min, max, or a percentile such as p95', {
+    parameter('query', 'sort', 'count, sum, avg, min, max, distinct, share, or a percentile such as p95', {
       ...TEXT,
       default: 'count',
     }),

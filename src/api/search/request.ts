@@ -178,6 +178,27 @@ export function rowsRequestOf(request: FastifyRequest, scope: CursorScope, maxMs
   };
 }
 
+/** Null if the request for rows has neither `highest` nor `lowest`. */
+export function rankingRequestOf(request: FastifyRequest, maxMs: number): ParsedSearch | null {
+  const query = parametersOf(request, SEARCH);
+  const name = query.lowest === undefined ? 'highest' : 'lowest';
+  if (query[name] === undefined) return null;
+  const others = ['highest', 'order', 'sort', 'progress'] as const;
+  const other = others.find((one) => one !== name && query[one] !== undefined);
+  if (other !== undefined) throw invalid(`${name} cannot be combined with ${other}`);
+  if (wantsEvents(request.headers.accept)) throw invalid(`an event stream is in stored order: omit ${name}`);
+  return {
+    ...commonOf(query, maxMs),
+    output: {
+      kind: 'ranking',
+      field: fieldOf(name, query[name]),
+      isLowest: name === 'lowest',
+      limit: numberOf('limit', query.limit, SEARCH_PARAMETERS.ranking),
+      ...formatOf(query),
+    },
+  };
+}
+
 export function contextRequestOf(request: FastifyRequest, maxMs: number): ContextRequest {
   const query = parametersOf(request, CONTEXT);
   if (query.offset === undefined) throw invalid('offset must be that of the record');
@@ -307,10 +328,11 @@ function percentsOf(text = DEFAULT_PERCENTS): number[] {
 }
 
 function sortOf(text = 'count'): OutputOf<'stats'>['sort'] {
+  if (text === 'distinct' || text === 'share') return text;
   const sort = STATISTICS.find((one) => one === text) ?? (text[0] === 'p' ? percentIn(text.slice(1)) : null);
   if (sort !== null) return sort;
   throw invalid(
-    `sort is ${JSON.stringify(text)}: expected ${STATISTICS.join(', ')} or a percentile such as p95`,
+    `sort is ${JSON.stringify(text)}: expected ${STATISTICS.join(', ')}, distinct, share or a percentile such as p95`,
   );
 }
 
@@ -319,11 +341,16 @@ export function statsRequestOf(request: FastifyRequest, maxMs: number): ParsedSe
   const common = commonOf(query, maxMs);
   const field = query.field === undefined ? null : fieldOf('field', query.field);
   const [sort, percents] = [sortOf(query.sort), percentsOf(query.percentiles)];
-  if (field === null && (sort !== 'count' || query.percentiles !== undefined))
+  const distinct = query.distinct === undefined ? undefined : fieldOf('distinct', query.distinct);
+  const { share } = query;
+  if (share?.trim() === '') throw invalid('share must be a query, such as status:>=500');
+  const isCounted = sort === 'distinct' || sort === 'share';
+  if (isCounted && query[sort] === undefined) throw invalid(`sort=${sort} needs the parameter ${sort}`);
+  if (field === null && ((sort !== 'count' && !isCounted) || query.percentiles !== undefined))
     throw invalid('percentiles, and a sort other than count, need the field to measure');
   const limit = numberOf('limit', query.limit, SEARCH_PARAMETERS.groups);
   const by = fieldsOf('by', query.by);
   const timing = query.buckets === undefined ? null : timingOf(query, common);
   requireFewPoints(by.length === 0 ? 1 : limit, 'buckets', timing?.buckets ?? 1);
-  return { ...common, output: { kind: 'stats', by, field, percents, sort, limit, timing } };
+  return { ...common, output: { kind: 'stats', by, field, distinct, share, percents, sort, limit, timing } };
 }

@@ -27,6 +27,7 @@ import {
   type ParsedSearch,
   patternsRequestOf,
   type RowsRequest,
+  rankingRequestOf,
   rowsRequestOf,
   statsRequestOf,
   valuesRequestOf,
@@ -39,9 +40,12 @@ import { troubleHandlerOf } from './trouble.ts';
 
 export function searchRoutes(app: FastifyInstance, context: ApiContext): void {
   const { service, bounds } = context;
+  const paused = new PausedSearches();
   for (const [path, operation] of withTopics('/search', SEARCH))
     app.get(path, { config: { operation } }, async (request, reply) => {
       let scope = await scopeOf(request, service);
+      const ranking = rankingRequestOf(request, bounds.searchMs);
+      if (ranking !== null) return await sendRanking(scope, ranking, reply, context, paused);
       const wanted = rowsRequestOf(request, scope, bounds.searchMs);
       if (wanted.positions !== null) {
         scope = await scopeAt(wanted.positions, scope, request, service);
@@ -55,7 +59,6 @@ export function searchRoutes(app: FastifyInstance, context: ApiContext): void {
   const findTrouble = troubleHandlerOf(context);
   for (const [path, operation] of withTopics('/search/trouble', TROUBLE))
     app.get(path, { config: { operation } }, findTrouble);
-  const paused = new PausedSearches();
   const aggregations = [
     ['/search/counts', COUNTS, countsRequestOf],
     ['/search/values', VALUES, valuesRequestOf],
@@ -77,12 +80,14 @@ async function begunIn(selected: Scope, wanted: ParsedSearch, { searches }: ApiC
   return { scope, run: await SearchRun.begin(searches, scope, wanted) };
 }
 
+/** `writeRows` runs once the result is known, before a search that goes on is paused. */
 async function aggregation(
   selected: Scope,
   wanted: ParsedSearch,
   reply: FastifyReply,
   context: ApiContext,
   paused: PausedSearches,
+  writeRows?: (hits: AsyncIterable<Hit>, left: AbortSignal) => Promise<void>,
 ): Promise<object> {
   const left = await context.searchReaders.enter(reply.raw);
   const { stopMs, abortMs } = DEADLINES.aggregation(wanted.timeoutMs, context.bounds);
@@ -106,6 +111,7 @@ async function aggregation(
     : await hintsOf(context.searches, scope, wanted, isEmpty, within(DEADLINES.hints.abortMs, inTime));
   throwIfRevoked(inTime);
   const hints = withScopeHints(allHints(run, coverage, found), scope, wanted.query, context.service);
+  await writeRows?.(run.aggregatedHits(), left);
   if (goesOn) {
     held.move();
     paused.pause(claim, { run, scope });
@@ -161,6 +167,27 @@ function failureOf(error: unknown, { log }: ApiContext): LoggerError {
   const failure = loggerErrorOf(error);
   if (failure.code === 'internal') log.error({ err: error }, 'a search failed');
   return failure;
+}
+
+/** An aggregation in the form of a search for rows: its best rows so far, and then its numbers. */
+async function sendRanking(
+  scope: Scope,
+  wanted: ParsedSearch,
+  reply: FastifyReply,
+  context: ApiContext,
+  paused: PausedSearches,
+): Promise<void> {
+  let failure: LoggerError | null = null;
+  const end = await aggregation(scope, wanted, reply, context, paused, async (hits, left) => {
+    const response = begin(reply, NDJSON);
+    if (reply.request.method === 'HEAD') return;
+    try {
+      if (!(await sendHits(hits, AS_LINES, response, left, context))) response.destroy();
+    } catch (error) {
+      failure = failureOf(error, context);
+    }
+  });
+  reply.raw.end(jsonOf({ end: failure === null ? end : { ...end, complete: false, ...errorOf(failure) } }));
 }
 
 async function sendRows(

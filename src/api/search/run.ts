@@ -291,6 +291,13 @@ export class SearchRun implements Disposable {
   aggregation(): ReturnType<OpenSearch['aggregation']> {
     return (this.#open as OpenSearch).aggregation();
   }
+
+  /** The rows that belong to the last result of `aggregation`. */
+  async *aggregatedHits(): AsyncGenerator<Hit, void> {
+    const open = this.#open as OpenSearch;
+    for (let hits = await open.aggregatedHits(); hits.length > 0; hits = await open.aggregatedHits())
+      yield* hits;
+  }
 }
 
 export function unlessAborted<Result>(work: Promise<Result>, signal: AbortSignal): Promise<Result | null> {

@@ -58,6 +58,8 @@ interface Matches {
   readonly since: number | undefined;
   readonly until: number | undefined;
   readonly topics: readonly string[] | undefined;
+  /** Set if the output needs the fields of each row. */
+  readonly fields?: boolean;
 }
 
 export interface SearchContext<Options = MatchOptions> extends CommandContext<Options> {

@@ -17,6 +17,7 @@ export interface Around {
   readonly before: number;
   readonly after: number;
   readonly same: readonly string[] | undefined;
+  readonly fields: boolean | undefined;
 }
 
 const idOf = ({ topic, partition, offset }: Place): string => `${topic} ${partition} ${offset}`;
@@ -52,12 +53,14 @@ export async function contextByTime(
 }
 
 /** The context in stored order, unless Events displace its lines. `first` is the place of the first record to print. */
-async function contextOf(context: CommandContext<unknown>, match: Place, { before, after, same }: Around) {
+async function contextOf(context: CommandContext<unknown>, match: Place, around: Around) {
+  const { before, after, same, fields } = around;
   // One more line shows whether these follow the last printed one.
   const wanted = {
     before: Math.min(before + 1, SEARCH_PARAMETERS.context.max),
     after,
     same,
+    fields,
     signal: deadlineOf(context),
   };
   const stored = await context.client.searchContext(match, wanted);

@@ -1,15 +1,16 @@
 // dlog search: prints the records that match a query, page by page as the loggers find them, and perhaps follows the new ones.
 
-import { Option } from '@commander-js/extra-typings';
+import { InvalidArgumentError, Option } from '@commander-js/extra-typings';
 import type { SearchOptions as ClientSearch, FoundRecord, SearchPage } from '../../client/index.ts';
 import type { SearchHint } from '../../contract/search.ts';
 import { SEARCH_PARAMETERS, SEARCH_SORTS } from '../../contract/search.ts';
-import { wholeNumber } from '../../lib/option-values.ts';
+import { notEmpty, wholeNumber } from '../../lib/option-values.ts';
 import { grouped } from '../../lib/text.ts';
 import type { Given } from '../context.ts';
 import { examples, type OptionsOf, type Parent, runs } from '../definition.ts';
 import { type FoundPrintOptions, foundPrinterOf, type LineRole } from '../found-text.ts';
 import { format, listOf } from '../option-values.ts';
+import { namesFields } from '../record-text.ts';
 import {
   noteHints,
   noteNoMatch,
@@ -20,6 +21,7 @@ import {
 } from './matching.ts';
 import { type Around, type Place, printInContext } from './search-context.ts';
 import { SearchPages } from './search-pages.ts';
+import { printTop } from './search-top.ts';
 import { count } from './stats.ts';
 
 const DEFAULT_MATCHES = 100;
@@ -30,6 +32,26 @@ const BEFORE_FOLLOWING_MAX = 10_000;
 export type Print = (records: readonly FoundRecord[], role?: LineRole) => Promise<void>;
 
 const lines = wholeNumber(0, SEARCH_PARAMETERS.context.max);
+
+/** In dlog logs and dlog trouble, -A selects all namespaces. */
+export const AFTER_CONTEXT_ADVICE =
+  'Here -A takes a number of lines, as in grep. To search all namespaces, write --all-topics in place of -A.';
+
+function linesAfter(text: string): number {
+  if (/^\d+$/.test(text)) return lines(text);
+  throw new InvalidArgumentError(AFTER_CONTEXT_ADVICE);
+}
+
+const NOT_WITH_TOP = [
+  'all',
+  'oldestFirst',
+  'sort',
+  'follow',
+  'count',
+  'afterContext',
+  'beforeContext',
+  'around',
+];
 
 const searchCommand = (dlog: Parent) =>
   withMatchOptions(dlog.command('search'))
@@ -52,6 +74,19 @@ const searchCommand = (dlog: Parent) =>
     )
     .addOption(
       new Option(
+        '--highest <field>',
+        'print the matches with the highest numbers, durations or sizes in this field; -n may be 1,000 at most',
+      )
+        .argParser(notEmpty)
+        .conflicts([...NOT_WITH_TOP, 'lowest']),
+    )
+    .addOption(
+      new Option('--lowest <field>', 'like --highest, but for the lowest values')
+        .argParser(notEmpty)
+        .conflicts(NOT_WITH_TOP),
+    )
+    .addOption(
+      new Option(
         '-f, --follow',
         'print the latest matches, oldest first, and then keep printing new matches as they are committed',
       ).conflicts(['until', 'afterContext', 'beforeContext', 'around']),
@@ -59,7 +94,7 @@ const searchCommand = (dlog: Parent) =>
     .option(
       '-A, --after-context <n>',
       'also print this many lines from the same source after each match; matches are then printed oldest first',
-      lines,
+      linesAfter,
     )
     .option('-B, --before-context <n>', 'like --after-context, but for the lines before each match', lines)
     .option('-C, --around <n>', 'print this many lines both before and after each match', lines)
@@ -80,12 +115,18 @@ const searchCommand = (dlog: Parent) =>
         'print only the original log lines, without the metadata that a log shipper added',
       ).conflicts('format'),
     )
-    .option('--format <template>', 'print each record in this format; see dlog tail --help', format)
+    .option(
+      '--format <template>',
+      'print each record in this format: the fields of dlog tail --help, and %{NAME} for any field, such as %{pod}, %{status}, %{message} or the whole %{line}',
+      format,
+    )
     .addHelpText(
       'after',
       examples(
         'dlog search --kube -n shop deploy/checkout --follow',
         "dlog search 'level:>=error AND service:checkout' --since 10m",
+        'dlog search --highest duration -n 20 --since 1h',
+        "dlog search -n shop --format '%{pod} %{status} %{message}' 'status:>=500'",
         "dlog search -C 3 -n 1 'NullPointerException'",
         'dlog search --all-topics --sort time --oldest-first 4bf92f3577b34da6',
         "dlog search --follow 'res.statusCode:>=500'",
@@ -104,26 +145,38 @@ function aroundOf({
   beforeContext: before = around,
   afterContext: after = around,
   same,
+  format,
 }: SearchOptions): Around | null {
   if (before === undefined && after === undefined) return null;
-  return { before: before ?? 0, after: after ?? 0, same: same?.filter((field) => field !== '') };
+  const fields = namesFields(format) || undefined;
+  return { before: before ?? 0, after: after ?? 0, same: same?.filter((field) => field !== ''), fields };
 }
 
-const check = (given: Given<SearchOptions>): string | null =>
-  given.options.same !== undefined && aroundOf(given.options) === null
-    ? '--same needs -A, -B or -C'
-    : given.options.plain && given.global.json
-      ? 'search takes --plain or --json, not both'
-      : null;
+function check({ options, global }: Given<SearchOptions>): string | null {
+  const { same, plain, highest, lowest, last = DEFAULT_MATCHES } = options;
+  if (same !== undefined && aroundOf(options) === null) return '--same needs -A, -B or -C';
+  if (plain && global.json) return 'search takes --plain or --json, not both';
+  const { max } = SEARCH_PARAMETERS.ranking;
+  if ((highest ?? lowest) !== undefined && (last < 1 || last > max))
+    return `with --highest or --lowest, -n must be from 1 to ${grouped(max)}`;
+  return null;
+}
 
 async function search(context: SearchContext<SearchOptions>): Promise<void> {
   const { options, afterC: word } = context.invocation;
-  const { format, follow, plain } = options;
+  const { format, follow, plain, highest, lowest, last: limit = DEFAULT_MATCHES } = options;
   if (word !== undefined && context.typed.at > 0)
     await refuseContainer(context, word, `here -c counts: write --count, or dlog logs -c ${word}`);
   if (options.count) return await count(context);
-  const print = printerFor(context, { template: format ?? null, isPlain: plain === true });
-  await (follow ? printAndFollow : printMatches)(print, context);
+  const form = { template: format ?? null, isPlain: plain === true };
+  const searched = namesFields(format)
+    ? { ...context, matches: { ...context.matches, fields: true } }
+    : context;
+  if ((highest ?? lowest) !== undefined)
+    return await printTop(searched, { highest, lowest, limit }, ({ records, unit }) =>
+      printerFor(context, { ...form, unit })(records),
+    );
+  await (follow ? printAndFollow : printMatches)(printerFor(context, form), searched);
 }
 
 export function printerFor({ invocation, terminal }: SearchContext, own: Partial<FoundPrintOptions>): Print {

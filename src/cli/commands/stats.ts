@@ -4,6 +4,7 @@ import type { SearchStats } from '../../client/index.ts';
 import { LEVELS, SEARCH_PARAMETERS, STATISTICS } from '../../contract/search.ts';
 import { notEmpty, wholeNumber } from '../../lib/option-values.ts';
 import { grouped } from '../../lib/text.ts';
+import { distinctErrorOf, shareText } from '../../page/shares.js';
 import type { Given } from '../context.ts';
 import { examples, type OptionsOf, type Parent, runs } from '../definition.ts';
 import { localTime } from '../found-text.ts';
@@ -22,7 +23,10 @@ const FIELD_SAMPLE = 10_000;
 /** The loggers' limit for groups times buckets. */
 const POINTS_MAX = 10_000;
 
-type Sort = (typeof STATISTICS)[number] | `p${number}`;
+const SORTS = [...STATISTICS, 'distinct', 'share'] as const;
+
+type Sort = (typeof SORTS)[number] | `p${number}`;
+type Column = Sort | 'matching';
 type Numbers = Omit<SearchStats['groups'][number], 'by' | 'buckets'>;
 
 function percent(text: string): number {
@@ -32,9 +36,9 @@ function percent(text: string): number {
 
 function sort(text: string): Sort {
   if (/^p\d/.test(text)) return `p${percent(text.slice(1))}`;
-  const statistic = STATISTICS.find((one) => one === text);
+  const statistic = SORTS.find((one) => one === text);
   if (statistic !== undefined) return statistic;
-  throw new InvalidArgumentError(`Expected ${STATISTICS.join(', ')} or a percentile such as p95.`);
+  throw new InvalidArgumentError(`Expected ${SORTS.join(', ')} or a percentile such as p95.`);
 }
 
 const statsCommand = (dlog: Parent) =>
@@ -45,10 +49,12 @@ const statsCommand = (dlog: Parent) =>
     )
     .option('--by <field>', 'group by the values of this field; repeatable', listOf(notEmpty))
     .option('--field <name>', 'the field to measure', notEmpty)
+    .option('--distinct <field>', 'count the different values of this field; ~ marks an estimate', notEmpty)
+    .option('--share <query>', 'print the share of the records that also match this query', notEmpty)
     .option('--percentiles <list>', 'percentiles of --field to print (default: 50,95,99)', listOf(percent))
     .option(
       '--sort <statistic>',
-      'sort the groups in descending order by count, sum, avg, min, max, or a percentile such as p95 (default: count)',
+      'sort the groups in descending order by count, sum, avg, min, max, distinct, share, or a percentile such as p95 (default: share or distinct if given, otherwise count)',
       sort,
     )
     .option(
@@ -66,6 +72,8 @@ const statsCommand = (dlog: Parent) =>
       examples(
         "dlog stats 'level:>=error' --by service --since 1h",
         "dlog stats 'service:checkout' --field duration --by route --sort p95",
+        "dlog stats 'level:>=error' --distinct user --by service",
+        "dlog stats 'status:*' --share 'status:>=500' --by service",
         String.raw`dlog stats '/after (?<took>\d+)ms/' --field took --by pod`,
         'dlog stats --by status --buckets 12 --since 1h',
       ),
@@ -92,6 +100,12 @@ export function addStatsCommands(dlog: Parent): void {
   runs(fieldsCommand(dlog), searching(fields));
 }
 
+function sortIn({ sort, share, distinct }: StatsOptions): Sort {
+  if (sort !== undefined) return sort;
+  if (share !== undefined) return 'share';
+  return distinct === undefined ? 'count' : 'distinct';
+}
+
 function checkStats(given: Given<StatsOptions>): string | null {
   const {
     field,
@@ -101,7 +115,9 @@ function checkStats(given: Given<StatsOptions>): string | null {
     limit = SEARCH_PARAMETERS.groups.default,
     buckets = 1,
   } = given.options;
-  if (field === undefined && (percentiles !== undefined || sort !== 'count'))
+  const isCounted = sort === 'distinct' || sort === 'share';
+  if (isCounted && given.options[sort] === undefined) return `--sort ${sort} needs --${sort}`;
+  if (field === undefined && (percentiles !== undefined || (sort !== 'count' && !isCounted)))
     return '--percentiles, and a --sort other than count, need --field';
   if (by.length > 5 || (percentiles?.length ?? 0) > 9)
     return 'stats takes at most 5 fields in --by, and 9 percentiles';
@@ -144,9 +160,18 @@ export async function count(context: SearchContext): Promise<void> {
   requireComplete(counts);
 }
 
-function statisticOf(numbers: Numbers, name: Sort): number | undefined {
-  const statistic = STATISTICS.find((one) => one === name);
+function statisticOf(numbers: Numbers, name: Column): number | undefined {
+  if (name === 'matching') return numbers.shareCount;
+  const statistic = SORTS.find((one) => one === name);
   return statistic === undefined ? numbers.percentiles?.[name.slice(1)] : numbers[statistic];
+}
+
+function cellOf(numbers: Numbers, name: Column, unit: string | null): string {
+  const value = statisticOf(numbers, name);
+  if (value === undefined) return '-';
+  if (name === 'share') return shareText(value);
+  if (name === 'distinct') return `${numbers.distinctError ? '~' : ''}${grouped(value)}`;
+  return quantityText(value, name === 'count' || name === 'matching' ? null : unit);
 }
 
 async function stats(context: SearchContext<StatsOptions>): Promise<void> {
@@ -154,27 +179,36 @@ async function stats(context: SearchContext<StatsOptions>): Promise<void> {
   const {
     by = [],
     field,
-    sort = 'count',
+    distinct,
+    share,
     limit = SEARCH_PARAMETERS.groups.default,
     buckets,
   } = invocation.options;
+  const sort = sortIn(invocation.options);
   const percents = new Set([
     ...(invocation.options.percentiles ?? [50, 95, 99]),
     ...(sort[0] === 'p' ? [Number(sort.slice(1))] : []),
   ]);
   const percentiles = field === undefined ? undefined : [...percents].sort((a, b) => a - b);
-  const hasSparklines = terminal.isScreen && !invocation.json && limit * SPARKLINE_BUCKETS <= POINTS_MAX;
+  // Each bucket keeps its own distinct values, so buckets could turn an exact count into an estimate.
+  const hasSparklines =
+    terminal.isScreen &&
+    !invocation.json &&
+    distinct === undefined &&
+    limit * SPARKLINE_BUCKETS <= POINTS_MAX;
   const timing = { buckets: buckets ?? (hasSparklines ? SPARKLINE_BUCKETS : undefined) };
   const found = await countToEnd(context, (request) =>
-    client.searchStats({ ...request, by, field, percentiles, sort, limit, ...timing }),
+    client.searchStats({ ...request, by, field, distinct, share, percentiles, sort, limit, ...timing }),
   );
   if (invocation.json) terminal.out(jsonLine(found));
   else if (found.groups.length === 0) await noteNoMatch(context, found);
   else {
-    const names: Sort[] =
+    const names: Column[] =
       percentiles === undefined
         ? ['count']
         : [...STATISTICS, ...percentiles.map((one) => `p${one}` as const)];
+    if (distinct !== undefined) names.push('distinct');
+    if (share !== undefined) names.push('matching', 'share');
     terminal.out(table(statsRows(found, names, invocation.options, terminal.isScreen)));
     for (const note of notesOf(found, field)) terminal.note(`dlog: ${note}`);
     noteHints(context, found.hints);
@@ -185,12 +219,13 @@ async function stats(context: SearchContext<StatsOptions>): Promise<void> {
 /** A row for each group, or with --buckets for each of its buckets. The bars show what the groups are sorted by. */
 function statsRows(
   found: SearchStats,
-  names: readonly Sort[],
+  names: readonly Column[],
   options: StatsOptions,
   isScreen: boolean,
 ): string[][] {
   const { groups, unit, stepMs = 0 } = found;
-  const { by = [], sort = 'count' } = options;
+  const { by = [] } = options;
+  const sort = sortIn(options);
   const heads = (...times: string[]): string[] => [
     ...by,
     ...times,
@@ -198,11 +233,7 @@ function statsRows(
   ];
   const valuesOf = (group: SearchStats['groups'][number]): string[] =>
     group.by.map((value) => (value === null ? '-' : cut(value || '""', VALUE_COLUMNS)));
-  const cellsOf = (numbers: Numbers): string[] =>
-    names.map((name) => {
-      const value = statisticOf(numbers, name);
-      return value === undefined ? '-' : quantityText(value, name === 'count' ? null : unit);
-    });
+  const cellsOf = (numbers: Numbers): string[] => names.map((name) => cellOf(numbers, name, unit));
   const heightOf = (numbers: Numbers): number | undefined =>
     numbers.count > 0 ? statisticOf(numbers, sort) : undefined;
   const all = groups.flatMap(({ buckets = [] }) => buckets);
@@ -242,11 +273,13 @@ function notesOf(
     (sum, { count, measured = count }) => sum + Math.max(0, count - measured),
     0,
   );
+  const distinctError = distinctErrorOf(groups);
   return [
     groupCount > groups.length &&
       `these are ${grouped(groups.length)} of ${grouped(groupCount)}${exact ? '' : ' or more'} groups; --limit prints more`,
     unmeasured > 0 && `${grouped(unmeasured)} of these records have no ${field} that could be measured`,
     !exact && 'there are too many different values, so counts may be too low',
+    distinctError > 0 && `numbers with ~ are estimates, within ${shareText(distinctError)} of the exact ones`,
     percentileError > 0 &&
       `percentiles are within ${quantityText(100 * percentileError, null)} % of the exact ones`,
   ].filter((note) => note !== false);

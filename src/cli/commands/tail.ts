@@ -4,10 +4,10 @@
 import { Option } from '@commander-js/extra-typings';
 import { ClientError, type ReadRecord } from '../../client/index.ts';
 import { notEmpty, wholeNumber } from '../../lib/option-values.ts';
-import { type CommandContext, deadlineOf } from '../context.ts';
+import { type CommandContext, deadlineOf, type Given } from '../context.ts';
 import { examples, type OptionsOf, type Parent, partitionOption, runs, topicOption } from '../definition.ts';
 import { exactOffset, format, moment, offset, pattern, utf8 } from '../option-values.ts';
-import { FORMAT_FIELDS, type PrintedRecord, printerOf } from '../record-text.ts';
+import { FORMAT_FIELDS, namesFields, type PrintedRecord, printerOf } from '../record-text.ts';
 import { TailGroup } from './tail-group.ts';
 import { byTime, followAll } from './tail-partitions.ts';
 import { partitionsOf } from './topics.ts';
@@ -103,8 +103,11 @@ It may contain \\n, \\r, \\t, \\0 and \\\\. A line end is added, unless it ends 
 character.`;
 }
 
+const check = ({ options }: Given<TailOptions>): string | null =>
+  namesFields(options.format) ? 'tail does not parse records: for %{NAME}, use dlog search --follow' : null;
+
 export function addTailCommand(dlog: Parent): void {
-  runs(tailCommand(dlog), { act: tail, roles: ['read'] });
+  runs(tailCommand(dlog), { act: tail, roles: ['read'], check });
 }
 
 async function tail(given: CommandContext<TailOptions>): Promise<void> {

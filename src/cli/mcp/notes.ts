@@ -2,7 +2,10 @@
 
 const REWORDINGS: readonly (readonly [RegExp, string])[] = [
   [/option '(?:-n, )?--(\w+) <\w+>' argument/g, '`$1`'],
-  [/(?<![\w'"-])--(namespace|since|until|topic|limit|cursor|by|field|sort|buckets)\b(?!-)/g, '`$1`'],
+  [
+    /(?<![\w'"-])--(namespace|since|until|topic|limit|cursor|by|field|distinct|share|sort|buckets)\b(?!-)/g,
+    '`$1`',
+  ],
   [/(?<![\w'"-])--all-topics\b/g, '`topic` *'],
   [/; --all looks at all|--percentiles, and /g, ''],
   [/dlog topics lists the topics;.*/g, 'omit `topic`, or take a place from another answer'],

@@ -5,8 +5,10 @@ import { noteHints, noteNoMatch, quoted, type SearchContext } from '../commands/
 import { searchOf } from '../commands/page.ts';
 import { patterns } from '../commands/patterns.ts';
 import { contextByTime } from '../commands/search-context.ts';
+import { printTop } from '../commands/search-top.ts';
 import { type PlaceOf, trouble } from '../commands/trouble.ts';
 import { deadlineOf } from '../context.ts';
+import { CliError } from '../failures.ts';
 import { foundPrinterOf } from '../found-text.ts';
 import { ROWS_MAX } from './answer.ts';
 
@@ -36,6 +38,8 @@ const SCOPE = z.strictObject({
 });
 const SEARCH = SCOPE.extend({
   order: z.enum(['newest', 'oldest']).optional(),
+  highest: text('Instead of order: a numeric field, such as duration, whose highest values come first'),
+  lowest: text('As highest'),
   cursor: text('From the previous answer; keep the other arguments'),
 });
 /** llama.cpp compiles a schema's pattern into a grammar, and knows no shorthand for a class of characters. */
@@ -85,7 +89,9 @@ export const TOOLS: Readonly<Record<string, Tool>> = {
     input: SCOPE.extend({
       by: text('Fields to group by, such as workload,level'),
       field: text('The field to measure'),
-      sort: text('count, sum, avg, min, max, or a percentile such as p95'),
+      distinct: text('Counts the different values of this field'),
+      share: text('A second query, such as status:>=500. Gives the share of lines that match it too'),
+      sort: text('count, sum, avg, min, max, distinct, share, or a percentile such as p95'),
       buckets: z.int().min(1).max(60).describe('Divides the period, with a row for each part').optional(),
     }),
     commands: ['stats'],
@@ -116,7 +122,21 @@ function printChanges(context: SearchContext, { limit }: z.infer<typeof SCOPE>):
   return patterns({ ...context, invocation }, placesOf(context));
 }
 
-async function printMatches(context: SearchContext, { limit, order, cursor }: z.infer<typeof SEARCH>) {
+async function printMatches(context: SearchContext, input: z.infer<typeof SEARCH>) {
+  const { limit, order, cursor } = input;
+  // Small models send an empty text for an argument that they do not need.
+  const [highest, lowest] = [input.highest || undefined, input.lowest || undefined];
+  if (highest === undefined && lowest === undefined) return await printPage(context, input);
+  if ((highest && lowest) || order || cursor)
+    throw new CliError('usage', 'highest and lowest exclude each other, order and cursor', {
+      hint: "see the tool's schema",
+    });
+  await printTop(context, { highest, lowest, limit, fields: true }, ({ records, unit }) =>
+    printRows(context, records, unit),
+  );
+}
+
+async function printPage(context: SearchContext, { limit, order, cursor }: z.infer<typeof SEARCH>) {
   const { client, invocation, terminal, matches } = context;
   const [signal, lastPageMs] = [deadlineOf(context), performance.now() + invocation.timeoutMs / 2];
   const pages: SearchPage[] = [];
@@ -147,9 +167,13 @@ async function printContext(context: SearchContext, { place, ...lines }: z.infer
   if (!found.complete) context.terminal.note('incomplete: time ran out, so lines may be missing');
 }
 
-function printRows({ invocation, terminal }: SearchContext, records: readonly FoundRecord[]) {
+function printRows(
+  { invocation, terminal }: SearchContext,
+  records: readonly FoundRecord[],
+  unit: string | null = null,
+) {
   const form = { json: false, template: null, isScreen: false, showsFields: true, namesNamespace: true };
-  const texts = foundPrinterOf(form)(records);
+  const texts = foundPrinterOf({ ...form, unit })(records);
   for (const [at, { topic = invocation.client.topic ?? '', partition, offset }] of records.entries())
     terminal.out(`${topic}:${partition}:${offset}  ${texts[at]}`);
 }

@@ -1,5 +1,6 @@
-// Groups matches by the values of some fields and by buckets of time, counts them, and may measure a field. Counts and statistics are
-// two views of this. To stay within its memory it rounds the measured numbers, or forgets the lower half of the groups.
+// Groups matches by the values of some fields and by buckets of time, and counts them. It may also measure a field, count the distinct
+// values of a field, and count the matches of a second query. Counts and statistics are two views of this. To stay within its memory it
+// rounds the measured numbers, samples the distinct values, or forgets the lower half of the groups.
 import type { OpenBlock } from '../blocks/block.ts';
 import { type Entry, readerOf } from '../fields/entry.ts';
 import { NO, YES } from '../filter/match-mask.ts';
@@ -10,9 +11,11 @@ import { Selection } from '../summaries/selection.ts';
 import type { Summary } from '../summaries/summary.ts';
 import type { AddCell } from '../summaries/tally.ts';
 import { compareTexts, copyOf, shortened } from './aggregator.ts';
-import { Measure, PRECISIONS, quantityReaderOf } from './measure.ts';
+import { CAPACITY, Distinct, hashOf } from './distinct.ts';
+import { Measure, mostFrequentKind, PRECISIONS, quantityReaderOf } from './measure.ts';
+import { IN_SHARE, type Share } from './share.ts';
 
-export type Plan = Pick<OutputOf<'stats'>, 'by' | 'field' | 'sort' | 'timing'> & {
+export type Plan = Pick<OutputOf<'stats'>, 'by' | 'field' | 'distinct' | 'sort' | 'timing'> & {
   /** In place of `timing`: buckets with fixed edges. It never falls as the time rises. */
   readonly bucketOf?: (timeMs: number) => number;
 };
@@ -22,6 +25,16 @@ export interface Cell {
   count: number;
   /** Numbers, durations and sizes are never mixed. */
   measures?: Partial<Record<Quantity['kind'], Measure>>;
+  distinct?: Distinct;
+  /** Those that also match the second query. */
+  shareCount?: number;
+}
+
+/** What some records of one group have in common. Null for a field that they lack. */
+interface Common {
+  readonly quantity: Quantity | null;
+  readonly hash: number | null;
+  readonly isInShare: boolean;
 }
 
 export interface Group {
@@ -39,11 +52,13 @@ const STEPS_MS = [
   ...[1, 3, 6, 12, 24].map((count) => count * HOUR),
 ];
 /** What each takes of V8's heap, roughly. A character is kept twice, in up to two bytes. */
-const BYTES = { group: 400, character: 4, cell: 100, measure: 400, number: 60 } as const;
+const BYTES = { group: 400, character: 4, cell: 100, measure: 400, number: 60, distinct: 300 } as const;
 /** Arrays put a record into a group for each combination of their elements. */
 const GROUPS_OF_RECORD_MAX = 100;
 /** A block is taken in one go, until the groups have grown so much. The rest is read record by record, and then they can shrink. */
 const BLOCK_GROWTH_BYTES_MAX = 4 * 1024 * 1024;
+
+const ABSENT: Coded = { codes: null, values: [null], isComplete: true };
 
 /** The narrowest round width, from `fromMs` on, with which so many buckets cover both times. */
 export function stepMsOf(minMs: number, maxMs: number, buckets: number, fromMs: number): number {
@@ -66,6 +81,10 @@ function addTo(cells: Map<number, Cell>, number: number, cell: Cell): void {
   cells.set(number, sum);
   sum.count += cell.count;
   for (const [kind, measure] of measuresOf(cell)) measureIn(sum, kind).merge(measure);
+  if (cell.shareCount !== undefined) sum.shareCount = (sum.shareCount ?? 0) + cell.shareCount;
+  if (cell.distinct === undefined) return;
+  sum.distinct ??= new Distinct();
+  sum.distinct.merge(cell.distinct);
 }
 
 /** The cell of all buckets of a group. */
@@ -75,17 +94,30 @@ export function totalOf({ cells }: Group): Cell {
   return total.values().next().value ?? { count: 0 };
 }
 
+function rankOf(cell: Cell, sort: Plan['sort'], kind: Quantity['kind']): number | undefined {
+  if (sort === 'count') return cell.count;
+  if (sort === 'distinct') return cell.distinct?.count;
+  if (sort === 'share') return (cell.shareCount ?? 0) / cell.count;
+  const measure = cell.measures?.[kind];
+  return typeof sort === 'number' ? measure?.percentiles([sort])[0] : measure?.summary[sort];
+}
+
 export class Groups {
   readonly #plan: Plan;
+  readonly #share: Share | undefined;
   readonly #readers: readonly ((entry: Entry) => readonly string[])[];
   readonly #quantityOf: (value: string) => Quantity | null;
   readonly #quantitiesOf: (entry: Entry) => Quantity[];
+  readonly #distinctOf: (entry: Entry) => readonly string[];
   /** By the JSON of `by`. */
   #groups = new Map<string, Group>();
   readonly #measured = { number: 0, duration: 0, size: 0 };
   #precision = 0;
   #groupBytes = 0;
   #numberBytes = 0;
+  /** The distinct values that each cell may keep. */
+  #capacity: number = CAPACITY.max;
+  #hashBytes = 0;
   #minMs = Number.POSITIVE_INFINITY;
   #maxMs = Number.NEGATIVE_INFINITY;
   /** The counts of the groups that were forgotten. */
@@ -94,8 +126,10 @@ export class Groups {
   matches = 0;
   isExact = true;
 
-  constructor(plan: Plan) {
+  constructor(plan: Plan, share?: Share) {
     this.#plan = plan;
+    this.#share = share;
+    this.#distinctOf = plan.distinct === undefined ? () => [] : readerOf(plan.distinct);
     this.#readers = plan.by.map(readerOf);
     const { field } = plan;
     const [read, quantityOf] = [readerOf(field ?? ''), quantityReaderOf(field ?? '')];
@@ -106,13 +140,12 @@ export class Groups {
   }
 
   get sizeBytes(): number {
-    return this.#groupBytes + this.#numberBytes;
+    return this.#groupBytes + this.#numberBytes + this.#hashBytes;
   }
 
   /** That of most measured values. */
   get kind(): Quantity['kind'] {
-    const kinds = ['number', 'duration', 'size'] as const;
-    return kinds.reduce((best, kind) => (this.#measured[kind] > this.#measured[best] ? kind : best));
+    return mostFrequentKind(this.#measured);
   }
 
   get percentileError(): number {
@@ -173,9 +206,13 @@ export class Groups {
     this.#cover(entry.timeMs);
     const quantities = this.#quantitiesOf(entry);
     for (const { kind } of quantities) this.#measured[kind] += 1;
+    const hashes = this.#distinctOf(entry).map(hashOf);
+    const isInShare = this.#share?.has(entry);
     for (const by of this.#combinationsOf(entry)) {
       const cell = this.#count(this.#groupOf(by), entry.timeMs, 1);
       for (const quantity of quantities) this.#measure(cell, quantity, 1);
+      for (const hash of hashes) this.#distinguish(cell, hash);
+      if (isInShare) cell.shareCount = (cell.shareCount ?? 0) + 1;
     }
     return true;
   }
@@ -186,6 +223,14 @@ export class Groups {
     measure.add(value, PRECISIONS[this.#precision]?.digits ?? null, count);
     if (size === 0) this.#groupBytes += BYTES.measure;
     this.#numberBytes += BYTES.number * (measure.size - size);
+  }
+
+  #distinguish(cell: Cell, hash: number): void {
+    const sizeBytes = cell.distinct?.sizeBytes ?? 0;
+    if (sizeBytes === 0) this.#groupBytes += BYTES.distinct;
+    cell.distinct ??= new Distinct();
+    cell.distinct.add(hash, this.#capacity);
+    this.#hashBytes += cell.distinct.sizeBytes - sizeBytes;
   }
 
   #combinationsOf(entry: Entry): Group['by'][] {
@@ -201,11 +246,13 @@ export class Groups {
   }
 
   /** Buckets only widen, so times that shared one in a tally can stand for each other. */
-  #adderOf(group: Group, quantity: Quantity | null): AddCell {
+  #adderOf(group: Group, { quantity, hash, isInShare }: Common): AddCell {
     return (timeMs, count) => {
       this.matches += count;
       this.#cover(timeMs);
       const cell = this.#count(group, timeMs, count);
+      if (isInShare) cell.shareCount = (cell.shareCount ?? 0) + count;
+      if (hash !== null) this.#distinguish(cell, hash);
       if (quantity === null) return;
       this.#measured[quantity.kind] += count;
       this.#measure(cell, quantity, count);
@@ -216,13 +263,35 @@ export class Groups {
     return this.#groupOf(fields.map((one) => valueAt(one, row)).map((value) => value && shortened(value)));
   }
 
+  /** `columns` are the measured field, the distinct field and the share. Each is ABSENT if the plan lacks it. */
+  #commonReaderOf(columns: readonly Coded[]): (place: number) => Common {
+    const [measured = ABSENT, distinct = ABSENT, share = ABSENT] = columns;
+    const quantities = measured.values.map((value) => (value ? this.#quantityOf(value) : null));
+    return (place) => {
+      const value = valueAt(distinct, place);
+      return {
+        quantity: quantities[measured.codes?.[place] ?? 0] ?? null,
+        hash: value === null ? null : hashOf(value),
+        isInShare: valueAt(share, place) === IN_SHARE,
+      };
+    };
+  }
+
   takeStreams(summary: Summary, mask: Uint8Array, period: Period): boolean {
-    const fields = this.#plan.by.map((name) => summary.coded(name));
-    if (this.#plan.field !== null || !areKnown(fields)) return false;
+    const { by, field, distinct } = this.#plan;
+    if (field !== null) return false;
+    const fields = by.map((name) => summary.coded(name));
+    const columns = [
+      ABSENT,
+      distinct === undefined ? ABSENT : summary.coded(distinct),
+      this.#share === undefined ? ABSENT : this.#share.ofStreams(summary, mask),
+    ];
+    if (!areKnown(fields) || !areKnown(columns)) return false;
     for (const timeMs of mask.includes(NO) ? [] : [summary.head.minMs, summary.head.maxMs])
       if (timeMs >= period.sinceMs && timeMs < period.untilMs) this.#cover(timeMs);
-    const tally = summary.tally(mask, keysOf(mask, fields), period, this.#bucketOf);
-    tally?.handOver((stream) => this.#adderOf(this.#groupAt(fields, stream), null));
+    const tally = summary.tally(mask, keysOf(mask, [...fields, ...columns]), period, this.#bucketOf);
+    const commonAt = this.#commonReaderOf(columns);
+    tally?.handOver((stream) => this.#adderOf(this.#groupAt(fields, stream), commonAt(stream)));
     return tally !== null;
   }
 
@@ -239,22 +308,26 @@ export class Groups {
   }
 
   takeRows(block: OpenBlock, mask: Uint8Array): void {
-    const { by, field } = this.#plan;
+    const { by, field, distinct } = this.#plan;
     this.#coverEnds(block, mask);
     const selection = new Selection(block, mask);
     const fields = by.map((name) => selection.field(name));
-    const measured = field === null ? null : selection.field(field);
+    const columns = [
+      field === null ? ABSENT : selection.field(field),
+      distinct === undefined ? ABSENT : selection.field(distinct),
+      this.#share === undefined ? ABSENT : selection.known(this.#share.ofRows(block, selection.rows)),
+    ];
     const ofGroups = keysOf(selection.mask, fields);
-    const all = measured === null ? ofGroups : keysOf(selection.mask, [measured], ofGroups);
+    const all = keysOf(selection.mask, columns, ofGroups);
     const groups = new Map<number, Group>();
-    const quantities = measured?.values.map((value) => (value ? this.#quantityOf(value) : null));
+    const commonAt = this.#commonReaderOf(columns);
     const maxBytes = this.#groupBytes + BLOCK_GROWTH_BYTES_MAX;
     const adderOf = (place: number): AddCell | null => {
       if (this.#groupBytes > maxBytes) return null;
       const key = ofGroups.keys[place] as number;
       const group = groups.get(key) ?? this.#groupAt(fields, place);
       groups.set(key, group);
-      return this.#adderOf(group, quantities?.[measured?.codes?.[place] ?? 0] ?? null);
+      return this.#adderOf(group, commonAt(place));
     };
     selection.count(all, adderOf, this.#bucketOf);
   }
@@ -264,11 +337,8 @@ export class Groups {
     const { sort } = this.#plan;
     const { kind } = this;
     const ranks = Array.from(this.#groups, ([key, group]) => {
-      const { count, measures } = totalOf(group);
-      const measure = measures?.[kind];
-      if (sort === 'count') return { key, group, count, rank: count };
-      const rank = typeof sort === 'number' ? measure?.percentiles([sort])[0] : measure?.summary[sort];
-      return { key, group, count, rank: rank ?? Number.NEGATIVE_INFINITY };
+      const total = totalOf(group);
+      return { key, group, count: total.count, rank: rankOf(total, sort, kind) ?? Number.NEGATIVE_INFINITY };
     });
     return ranks
       .sort((a, b) => b.rank - a.rank || b.count - a.count || compareTexts(a.key, b.key))
@@ -277,7 +347,12 @@ export class Groups {
 
   shrink(): void {
     const coarser = PRECISIONS[this.#precision + 1];
-    if (coarser !== undefined && this.#numberBytes > this.#groupBytes) {
+    const roundedBytes = coarser === undefined ? 0 : this.#numberBytes;
+    if (this.#capacity / 2 >= CAPACITY.min && this.#hashBytes > Math.max(this.#groupBytes, roundedBytes)) {
+      this.#capacity /= 2;
+      for (const { cells } of this.#groups.values())
+        for (const { distinct } of cells.values()) distinct?.limitTo(this.#capacity);
+    } else if (coarser !== undefined && this.#numberBytes > this.#groupBytes) {
       this.#precision += 1;
       for (const { cells } of this.#groups.values())
         for (const cell of cells.values())
@@ -293,14 +368,18 @@ export class Groups {
   }
 
   #weigh(): void {
-    [this.#groupBytes, this.#numberBytes] = [0, 0];
+    [this.#groupBytes, this.#numberBytes, this.#hashBytes] = [0, 0, 0];
     for (const [key, { cells }] of this.#groups) {
       this.#groupBytes += BYTES.group + BYTES.character * key.length + BYTES.cell * cells.size;
-      for (const cell of cells.values())
+      for (const cell of cells.values()) {
         for (const [, { size }] of measuresOf(cell)) {
           this.#groupBytes += BYTES.measure;
           this.#numberBytes += BYTES.number * size;
         }
+        if (cell.distinct === undefined) continue;
+        this.#groupBytes += BYTES.distinct;
+        this.#hashBytes += cell.distinct.sizeBytes;
+      }
     }
   }
 }

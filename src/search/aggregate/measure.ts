@@ -9,6 +9,16 @@ export const PRECISIONS = [
 ] as const;
 export type Digits = (typeof PRECISIONS)[number]['digits'];
 
+export type ByKind<Value> = Record<Quantity['kind'], Value>;
+
+export const UNITS = { number: null, duration: 'ms', size: 'bytes' } as const;
+
+/** Numbers, durations and sizes are never mixed: a result uses only this kind. */
+export function mostFrequentKind(counts: ByKind<number>): Quantity['kind'] {
+  const kinds = ['number', 'duration', 'size'] as const;
+  return kinds.reduce((best, kind) => (counts[kind] > counts[best] ? kind : best));
+}
+
 /** JSON has no Infinity. */
 const finite = (number: number): number => Math.max(-Number.MAX_VALUE, Math.min(Number.MAX_VALUE, number));
 const rounded = (number: number, digits: Digits | 15): number =>

@@ -3,6 +3,8 @@ import { LEVELS, type SearchStats } from '../../contract/search.ts';
 import type { Aggregation, OutputOf } from '../protocol/types.ts';
 import type { Aggregator } from './aggregator.ts';
 import { type Cell, type Group, Groups, totalOf } from './groups.ts';
+import { UNITS } from './measure.ts';
+import type { Share } from './share.ts';
 
 const countIn = (groups: readonly Group[], bucket: number): number =>
   groups.reduce((sum, { cells }) => sum + (cells.get(bucket)?.count ?? 0), 0);
@@ -46,13 +48,13 @@ export class Counts extends Groups implements Aggregator {
   }
 }
 
-const UNITS = { number: null, duration: 'ms', size: 'bytes' } as const;
+type Numbers = Omit<SearchStats['groups'][number], 'by'>;
 
 export class Statistics extends Groups implements Aggregator {
   readonly #output: OutputOf<'stats'>;
 
-  constructor(output: OutputOf<'stats'>) {
-    super(output);
+  constructor(output: OutputOf<'stats'>, share?: Share) {
+    super(output, share);
     this.#output = output;
   }
 
@@ -81,7 +83,22 @@ export class Statistics extends Groups implements Aggregator {
     };
   }
 
-  #numbersOf({ count, measures }: Cell = { count: 0 }): Omit<SearchStats['groups'][number], 'by'> {
+  #numbersOf(cell: Cell = { count: 0 }): Numbers {
+    const { count, distinct, shareCount = 0 } = cell;
+    return {
+      ...this.#measuresOf(cell),
+      ...(this.#output.distinct !== undefined && {
+        distinct: distinct?.count ?? 0,
+        distinctError: distinct?.error ?? 0,
+      }),
+      ...(this.#output.share !== undefined && {
+        shareCount,
+        ...(count > 0 && { share: shareCount / count }),
+      }),
+    };
+  }
+
+  #measuresOf({ count, measures }: Cell): Numbers {
     const { field, percents } = this.#output;
     const measure = measures?.[this.kind];
     if (measure === undefined) return field === null ? { count } : { count, measured: 0 };

@@ -105,9 +105,12 @@ function countsAny(output: Output, names: readonly string[]): boolean {
     case 'counts':
       return names.some((name) => name === output.by?.field);
     case 'values':
+    case 'ranking':
       return names.includes(output.field);
     case 'stats':
-      return names.some((name) => name === output.field || output.by.includes(name));
+      return names.some(
+        (name) => name === output.field || name === output.distinct || output.by.includes(name),
+      );
     default:
       return false;
   }
@@ -143,7 +146,7 @@ function withRequired(
   required: readonly Extractor[],
   capture: (entry: Entry) => Entry,
   isCounted: boolean,
-): Query {
+): ReturnType<typeof compileAll> {
   const matches = (entry: Entry): boolean => {
     if (isCounted) capture(entry);
     return true;
@@ -182,6 +185,24 @@ function limitHints([first]: readonly string[]): SearchHint[] {
   if (first === undefined) return [];
   const detail = `Only the first ${GROUPS_MAX} named groups of a query become fields. The groups from ${first} on only match.`;
   return [{ code: 'ignored-groups', detail }];
+}
+
+/** A second query on the matches of `first`. It may test the groups of both, and gives an entry no fields. Throws LoggerError: invalid-query. */
+export function secondQueryOf(text: string, first: string): ReturnType<typeof queryOf> {
+  const plain = queryOf(text);
+  const all = [queryOf(first), plain].flatMap(({ syntax }) => extractorsOf(syntax).extractors);
+  const required = all.filter((one) => testsAny(plain.syntax, namesOf([one])));
+  if (required.length === 0) return plain;
+  const query = withRequired(plain.syntax, text, required, capturerOf(required), false);
+  return {
+    ...query,
+    matches(entry) {
+      const { captured = new Map<string, string>() } = entry;
+      const isMatch = query.matches(entry);
+      entry.captured = captured;
+      return isMatch;
+    },
+  };
 }
 
 /** The query of a search. Throws LoggerError: invalid-query. */

@@ -21,6 +21,7 @@ import type {
   BlockPart,
   CopyBlock,
   EngineCalls,
+  Hit,
   IndexState,
   ReadBatches,
   SearchRequest,
@@ -53,6 +54,7 @@ export interface OpenSearch extends Disposable {
   /** See `Collector.next`. */
   next(isLate?: boolean): Promise<Slice>;
   aggregation(): Promise<Aggregation>;
+  aggregatedHits(): Promise<readonly Hit[]>;
 }
 
 const TIMING = {
@@ -212,6 +214,7 @@ export class Searches {
     return {
       next: (isLate) => calls.call('next', id, isLate, isWide && this.#openRanges.areWanted),
       aggregation: () => calls.call('aggregation', id),
+      aggregatedHits: () => calls.call('aggregatedHits', id),
       [Symbol.dispose]: () => kept.dispose(),
     };
   }

@@ -1,6 +1,7 @@
 // The data that crosses between the event loop and the search thread.
 import type {
   ContextEnd,
+  RankingEnd,
   SearchChanges,
   SearchCounts,
   SearchFields,
@@ -108,6 +109,12 @@ export type Output =
       /** The fields that make a source; null to recognize them. */
       readonly same: readonly string[] | null;
     } & RowFormat)
+  | ({
+      readonly kind: 'ranking';
+      readonly field: string;
+      readonly isLowest: boolean;
+      readonly limit: number;
+    } & RowFormat)
   /** Without `by`, by level. */
   | ({ readonly kind: 'counts'; readonly by?: { readonly field: string; readonly limit: number } } & Timing)
   /** Why the query may have no match, or miss some in the period. */
@@ -131,9 +138,13 @@ export type Output =
       readonly kind: 'stats';
       readonly by: readonly string[];
       readonly field: string | null;
+      /** The field whose different values are counted. */
+      readonly distinct?: string | undefined;
+      /** A second query, whose matches are counted among those of the first. */
+      readonly share?: string | undefined;
       readonly percents: readonly number[];
       /** A number stands for that percentile. */
-      readonly sort: (typeof STATISTICS)[number] | number;
+      readonly sort: (typeof STATISTICS)[number] | 'distinct' | 'share' | number;
       readonly limit: number;
       readonly timing: Timing | null;
     };
@@ -230,6 +241,7 @@ export type Aggregation =
   | Bare<SearchCounts>
   | Bare<SearchValues>
   | Bare<SearchStats>
+  | Bare<RankingEnd>
   | Bare<SearchFields>
   | Bare<SearchPatterns>
   | Bare<SearchChanges>
@@ -246,6 +258,8 @@ export interface Collector {
   sizeBytes?(): number;
   /** Of what has been searched so far. */
   aggregation?(): Aggregation | Promise<Aggregation>;
+  /** The next rows that belong to the last result of `aggregation`. Empty after the last row. */
+  aggregatedHits?(): Promise<readonly Hit[]>;
 }
 
 /** The log's folder in its bucket, and the log time of its last backup. Only one logger at a time is the writer. */
@@ -325,6 +339,8 @@ export interface EngineCalls {
   next(id: number, isLate?: boolean, isInTheWay?: boolean): Promise<Slice>;
   /** Of what has been searched so far. */
   aggregation(id: number): Promise<Aggregation>;
+  /** See `Collector`. */
+  aggregatedHits(id: number): Promise<readonly Hit[]>;
   close(id: number): Promise<void>;
   /** Starts what is due, and does not wait for it. */
   updateIndex(update: IndexUpdate): Promise<IndexState>;

@@ -49,7 +49,7 @@ export type BlockPlan =
   | { readonly kind: 'test'; readonly candidates: Candidates; readonly mask: Uint8Array };
 
 /** To scan a block instead takes about as long. */
-const FILTER_MS = 300;
+export const FILTER_MS = 300;
 /** Verdicts that the index gives faster are not worth packing. */
 const REMEMBERED_MS_PER_ROW = 0.00003;
 

@@ -13,6 +13,7 @@ const AGGREGATIONS: readonly Output['kind'][] = [
   'counts',
   'values',
   'stats',
+  'ranking',
   'fields',
   'patterns',
   'changes',

@@ -12,6 +12,8 @@ import { fieldsCollector } from '../aggregate/field-list.ts';
 import { FrequentValues } from '../aggregate/frequent.ts';
 import { hintsCollector } from '../aggregate/hints.ts';
 import { patternsCollector } from '../aggregate/pattern-search.ts';
+import { rankingCollector } from '../aggregate/ranking.ts';
+import { Share } from '../aggregate/share.ts';
 import { Counts, Statistics } from '../aggregate/statistics.ts';
 import { Archive } from '../blocks/archive.ts';
 import { trimBlockCaches } from '../blocks/block-cache.ts';
@@ -34,6 +36,7 @@ import type {
   CopyBlock,
   EngineCalls,
   FoundTimes,
+  Hit,
   IndexState,
   IndexUpdate,
   PartitionState,
@@ -154,7 +157,9 @@ export class Engine implements EngineCalls {
   async open(id: number, last: SearchRequest): Promise<void> {
     const request = { ...last, ranges: this.#addedRanges.get(id)?.concat(last.ranges) ?? last.ranges };
     this.#addedRanges.delete(id);
-    const query = named(queryWithGroupsOf(request), `search ${request.query}`);
+    const own = queryWithGroupsOf(request);
+    const share = Share.of(request);
+    const query = named(share?.testedWith(own) ?? own, `search ${request.query}`);
     const verdictsOf = remembered((one: Query) => this.#verdicts.of(request.caller ?? '', one));
     const partitions: WalkParts[] = [];
     if (request.ranges.some(({ low, partition }) => low < partition.localFirst))
@@ -173,7 +178,7 @@ export class Engine implements EngineCalls {
     const isBehind = await isIndexBehind(request, partitions, this.#unindexedRows);
     const hurryAtMs = performance.now() + (request.indexWaitMs ?? Number.POSITIVE_INFINITY);
     const walked = isBehind ? partitions.map((parts) => ({ ...parts, hurryAtMs })) : partitions;
-    const collector = await this.#collectorOf(request, walked, () => this.#aggregationBytes(id));
+    const collector = await this.#collectorOf(request, walked, share, () => this.#aggregationBytes(id));
     const job = this.#scheduler.open(applicantOf(request));
     this.#searches.set(id, { job, collector, readers, query, isBehind, output: request.output });
   }
@@ -222,6 +227,7 @@ export class Engine implements EngineCalls {
   async #collectorOf(
     request: SearchRequest,
     partitions: readonly WalkParts[],
+    share: Share | undefined,
     roomBytes: () => number,
   ): Promise<Collector> {
     const { output } = request;
@@ -241,7 +247,9 @@ export class Engine implements EngineCalls {
       case 'counts':
         return newestFirst(partitions, new Counts(output), roomBytes);
       case 'stats':
-        return newestFirst(partitions, new Statistics(output), roomBytes);
+        return newestFirst(partitions, new Statistics(output, share), roomBytes);
+      case 'ranking':
+        return rankingCollector(partitions, output, hitMakerOf(request, output), roomBytes);
       case 'values':
         return newestFirst(partitions, new FrequentValues(output), roomBytes);
       case 'patterns':
@@ -300,6 +308,10 @@ export class Engine implements EngineCalls {
 
   async aggregation(id: number): Promise<Aggregation> {
     return (await this.#search(id).collector.aggregation?.()) as Aggregation;
+  }
+
+  async aggregatedHits(id: number): Promise<readonly Hit[]> {
+    return (await this.#search(id).collector.aggregatedHits?.()) ?? [];
   }
 
   async close(id: number): Promise<void> {

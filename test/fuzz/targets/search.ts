@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import * as fc from 'fast-check';
 import { LoggerError } from '../../../src/errors.ts';
-import { queryWithGroupsOf } from '../../../src/search/filter/named-groups.ts';
+import { queryWithGroupsOf, secondQueryOf } from '../../../src/search/filter/named-groups.ts';
 import { FAILING_LINES } from '../../support/failing-lines.ts';
 import { FORMAT_LINES } from '../../support/format-lines.ts';
 import { compareReaders, jsonText } from '../../support/json-fields.ts';
@@ -53,6 +53,7 @@ async function check(text: string, value: Buffer): Promise<void> {
   assert.ok(Number.isSafeInteger(one.block.head.minMs) && one.block.head.minMs >= 0);
   try {
     one.check(queryWithGroupsOf({ query: text, output: { kind: 'fields' } }), text);
+    one.check(secondQueryOf(text, String.raw`/(?<n>\d)/`), text);
   } catch (error) {
     if (!(error instanceof LoggerError) || error.code !== 'invalid-query') throw error;
     assert.ok(Number(error.extra.position) >= 0 && Number(error.extra.position) <= text.length);

@@ -156,6 +156,21 @@ test('dlog mcp', async (t) => {
     assert.match(counted, new RegExp(`^\\| cart +${POD_LOGS.rollout.errors}$`, 'm'));
   });
 
+  await t.test('search sorts by a field, and statistics has distinct counts and shares', async () => {
+    const usersBy = async (order: object): Promise<number[]> => {
+      const rows = await call('search', { query: 'workload:cart', limit: 20, ...order });
+      return rows.match(/(?<= user=)\d+/g).map(Number);
+    };
+    const lowest = await usersBy({ lowest: 'user' });
+    const highest = await usersBy({ highest: 'user', lowest: '' });
+    const users = [...lowest, ...highest.toReversed()];
+    assert.deepEqual([users.length, users], [40, users.toSorted((a, b) => a - b)]);
+    assert.match(await call('search', { highest: 'n', order: 'oldest' }), /^Error usage:/);
+    const wanted = { query: 'level:error KeyError', distinct: 'workload', share: 'workload:=cart' };
+    const { errors } = POD_LOGS.rollout;
+    assert.match(await call('statistics', wanted), new RegExp(`^\\| ${errors} +1 +${errors} +100%$`, 'm'));
+  });
+
   await t.test('a cursor goes on without a gap', async () => {
     const wanted = { query: 'workload:cart KeyError', limit: 50 };
     const first = await call('search', wanted);

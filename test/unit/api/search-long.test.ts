@@ -3,7 +3,15 @@ import assert from 'node:assert/strict';
 import { EventEmitter, once } from 'node:events';
 import { test } from 'node:test';
 import { Readers } from '../../../src/api/reading/readers.ts';
-import { CHANGES, COUNTS, FIELDS, PATTERNS, STATS, VALUES } from '../../../src/api/search/operations.ts';
+import {
+  CHANGES,
+  COUNTS,
+  FIELDS,
+  PATTERNS,
+  SEARCH,
+  STATS,
+  VALUES,
+} from '../../../src/api/search/operations.ts';
 import { claimOf, PausedSearches } from '../../../src/api/search/paused.ts';
 import { SearchRun } from '../../../src/api/search/run.ts';
 import { LogClient } from '../../../src/client/index.ts';
@@ -60,6 +68,46 @@ test('the loop of the page and dlog counts each record once, although its logger
   assert.ok(requests > 4);
 });
 
+test('each response of a ranking has the best rows so far, and its cursor continues the same search', async (t) => {
+  const { url, opens } = await slowApi(t);
+  await using client = new LogClient({ target: url });
+  const parts = [];
+  const ask = ({ cursor }) => client.searchTop('ms', { lowest: true, limit: 33, cursor, timeoutMs: 0 });
+  const last = await continued(ask, { firstMs: 0, stepMaxMs: 0, onPart: (part) => parts.push(part) });
+  assert.ok(parts.length > 2 && parts.every(({ complete, cursor }) => !complete && cursor));
+  assert.equal(parts[0].hints[0].code, 'time-limit');
+  assert.ok(parts.at(-1).records.at(-1).measure > 0);
+  assert.deepEqual(
+    last.records.map(({ measure }) => measure),
+    Array(33).fill(0),
+  );
+  assert.deepEqual([last.complete, last.matches, last.cursor, opens.callCount()], [true, 180, undefined, 2]);
+});
+
+test('a ranking whose rows cannot be read says so, and wrong parameters are refused', async (t) => {
+  const { url, get, engine } = await slowApi(t);
+  t.mock.method(engine, 'aggregatedHits', () => Promise.reject(new LoggerError('bucket-unavailable')));
+  const { end } = await get('/api/v1/search?highest=ms');
+  assert.deepEqual([end.complete, end.error.code], [false, 'bucket-unavailable']);
+  for (const wrong of [
+    '?highest=',
+    '?highest=ms&lowest=ms',
+    '?highest=ms&limit=1001',
+    '?lowest=ms&order=oldest',
+    '?highest=ms&sort=time',
+    '?highest=ms&cursor=n1',
+    '/stats?distinct=',
+    '/stats?share=',
+    '/stats?sort=share',
+    '/stats?share=a&sort=distinct',
+  ])
+    assert.equal((await get(`/api/v1/search${wrong}`)).code, 'invalid-request', wrong);
+  const live = await fetch(`${url}/api/v1/search?highest=ms`, { headers: { accept: 'text/event-stream' } });
+  assert.equal((await live.json()).code, 'invalid-request');
+  const { code, detail, position } = await get('/api/v1/search/stats?share=ms:[1');
+  assert.deepEqual([code, detail.slice(0, 6), position], ['invalid-query', 'share:', undefined]);
+});
+
 test('each aggregation reaches with its cursor what one request finds', async (t) => {
   const { get, opens, endMs } = await slowApi(t);
   const period = `since=${endMs - 600_000}&until=${endMs}`;
@@ -67,6 +115,7 @@ test('each aggregation reaches with its cursor what one request finds', async (t
     'counts?',
     'values?field=ms&',
     'stats?field=ms&buckets=3&',
+    'stats?distinct=ms&share=ms:>50&',
     'fields?',
     'patterns?',
     'patterns?compare=1h&',
@@ -164,7 +213,7 @@ testTwins(
   { ignored: { timeout: '2s' } },
 );
 
-for (const route of [COUNTS, VALUES, STATS, FIELDS, PATTERNS, CHANGES]) {
+for (const route of [COUNTS, VALUES, STATS, FIELDS, PATTERNS, CHANGES, SEARCH]) {
   const names = parametersOf(route).filter((name) => name !== 'cursor' && name !== 'timeout');
   const allAre = (value) => Object.fromEntries(names.map((name) => [name, value]));
   testTwins(

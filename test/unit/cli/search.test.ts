@@ -64,6 +64,31 @@ describe('dlog on a real log', () => {
     assert.match(third, / \{"DownstreamStatus":502\}$/);
   });
 
+  it('--format prints the pod and any field, also of the lines around a match', async () => {
+    await kafka.service.topics.create('formatted');
+    const kubernetes = { namespace_name: 'a', pod_name: 'web-0', container_name: 'web' };
+    const logs = ['level=warn msg=slow status=200', '{"msg":"paid","tags":["x","y"]}'];
+    await append('/topics/formatted/lines', ...logs.map((log) => JSON.stringify({ log, kubernetes })));
+    const format = ['--format', '%{pod} %{level} %{status}%{tags} %{message}: %{line}'];
+    assert.deepEqual(
+      (await dlog(['search', '--topic', 'formatted', 'paid', '-B', '1', ...format])).output.split('\n'),
+      [`web-0 warn 200 slow: ${logs[0]}`, `web-0  x,y paid: ${logs[1]}`, ''],
+    );
+    assert.throws(() => parseArguments(['tail', ...format], {}), /use dlog search/);
+    assert.throws(() => parseArguments(['search', '--format', '%{pod'], {}), /Unknown field/);
+  });
+
+  it('-A without a number says how to search all namespaces', () => {
+    for (const args of [
+      ['-A', 'timeout'],
+      ['timeout', '-A'],
+    ])
+      assert.throws(
+        () => parseArguments(['search', ...args], {}),
+        ({ message, hint }) => `${message} ${hint}`.includes('write --all-topics'),
+      );
+  });
+
   it('a pipe gets rows', async () => {
     assert.partialDeepStrictEqual(JSON.parse((await dlog(['search', 'level:info'])).output), {
       ...{ partition: 0, offset: 1, value: event(1, 30, 'checkout') },
@@ -209,6 +234,33 @@ describe('dlog on a real log', () => {
         await printed('fields'),
         /\nservice +text +11 +2 +web \(10\), db·\[2J \(1\)\n.*\ntook +duration/s,
       );
+    });
+
+    it('--highest and --lowest print the matches by a field, with its value', async () => {
+      const shown = stripVTControlCharacters(await onScreen('search', '--highest', 'took', '-n', '3'));
+      assert.deepEqual(shown.match(/ [\d.]+m?s /g), [' 2s ', ' 1s ', ' 900ms ']);
+      assert.equal(JSON.parse(await printed('search', '--lowest', 'took', '-n', '1')).measure, 100);
+      for (const wrong of [['-n', '1001'], ['--all'], ['-f'], ['--lowest', 'took']])
+        assert.throws(() => parseArguments(['search', '--highest', 'took', ...wrong], {}), { code: 'usage' });
+    });
+
+    it('stats prints distinct counts and shares, and marks an estimate', async (t) => {
+      const args = ['stats', 'took:*', '--distinct', 'took', '--share', 'took:>800ms', '--by', 'service'];
+      assert.deepEqual((await printed(...args)).split('\n'), [
+        'service  COUNT  DISTINCT  MATCHING  SHARE',
+        'db·[2J   1      1         1         100%',
+        'web      10     10        2         20%',
+        '',
+      ]);
+      const groups = [{ by: [], count: 9e6, distinct: 2e6, distinctError: 0.012 }];
+      t.mock.method(LogClient.prototype, 'searchStats', async () => ({
+        groups,
+        exact: true,
+        complete: true,
+      }));
+      const { output, notes } = await dlog(['stats', '--distinct', 'user']);
+      assert.match(output, / ~2,000,000\n$/);
+      assert.deepEqual(notes, ['dlog: numbers with ~ are estimates, within 1.2% of the exact ones']);
     });
 
     it('numbers that cover only a part fail the command', async (t) => {

@@ -15,14 +15,24 @@ it('reads from the address what it wrote there', () => {
     until: '',
     live: false,
     order: 'oldest',
+    sort: '',
     show: 'statistics',
     stat: 'p95',
     field: 'ms',
+    share: '',
     zone: 'utc',
     by: ['a,b', 'c'],
     columns: ['d'],
   };
   assert.deepEqual(viewIn(searchOf(view)), view);
+  const sorted = { ...view, order: 'lowest', sort: 'd', stat: 'share', field: '', share: 'status:>=500' };
+  assert.deepEqual(viewIn(searchOf(sorted)), sorted);
+});
+
+it('shows the column that it sorts by, and drops a choice that lacks its field or query', () => {
+  assert.partialDeepStrictEqual(viewIn('?order=highest&sort=ms'), { columns: ['ms'], live: false });
+  assert.equal(searchOf(viewIn('?order=highest&stat=share')), '');
+  assert.equal(searchOf(viewIn('?sort=ms&share=a')), '');
 });
 
 it('is not live in a range that has an end, or from the oldest on', () => {

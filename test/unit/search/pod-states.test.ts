@@ -19,6 +19,17 @@ const OUTPUTS = [
   { kind: 'counts', buckets: 1, span: timing.span, by: { field: 'pod', limit: 9 } },
   { kind: 'values', field: 'level', limit: 9 },
   { kind: 'values', field: 'since', limit: 9 },
+  { kind: 'ranking', field: 'since', isLowest: false, limit: 9 },
+  {
+    kind: 'stats',
+    by: [],
+    field: null,
+    distinct: 'pod',
+    share: 'level:debug',
+    sort: 'count',
+    limit: 9,
+    timing,
+  },
   { kind: 'fields', limit: 99, values: 9, sample: 9 },
   { kind: 'patterns', limit: 9, timing, compared: null },
 ];

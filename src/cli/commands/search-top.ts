@@ -1,0 +1,34 @@
+// dlog search --highest and --lowest. The loggers must look at every match first, so this runs to its end as statistics do.
+import type { SearchTop, TopOptions } from '../../client/index.ts';
+import { grouped } from '../../lib/text.ts';
+import { countToEnd, requireComplete } from './counting.ts';
+import { noteHints, noteNoMatch, type SearchContext } from './matching.ts';
+
+interface Wanted extends Pick<TopOptions, 'limit' | 'fields'> {
+  readonly highest?: string | undefined;
+  readonly lowest?: string | undefined;
+}
+
+/** `wanted` has `highest` or `lowest`. Throws CliError after printing if the result is incomplete. */
+export async function printTop(
+  context: SearchContext,
+  { highest, lowest, ...wanted }: Wanted,
+  print: (top: SearchTop) => Promise<void> | void,
+): Promise<void> {
+  const { client, invocation, terminal } = context;
+  const field = highest ?? lowest ?? '';
+  const top = await countToEnd(context, (request) =>
+    client.searchTop(field, { ...request, ...wanted, lowest: highest === undefined }),
+  );
+  await print(top);
+  const { matches, measured } = top;
+  if (matches === 0) await noteNoMatch(context, top);
+  else if (!invocation.json) {
+    if (measured < matches)
+      terminal.note(
+        `dlog: ${grouped(matches - measured)} of ${grouped(matches)} matches have no ${field} that could be measured`,
+      );
+    noteHints(context, top.hints);
+  }
+  requireComplete(top);
+}

@@ -1,0 +1,14 @@
+// How shares and estimates of statistics are shown. dlog uses this file too, so it needs no browser.
+
+/** A share from 0 to 1 in percent, with three digits. Only an exact 0 or 1 is shown as such. @param {number} share */
+export function shareText(share) {
+  const percent = Number((100 * share).toPrecision(3));
+  if (percent === 100 && share < 1) return '>99.9%';
+  return percent > 0 && percent < 0.001 ? '<0.001%' : `${percent}%`;
+}
+
+/** The largest relative error of the distinct counts, or 0 if all are exact. @param {import('../contract/search.ts').SearchStats['groups']} groups */
+export const distinctErrorOf = (groups) =>
+  groups
+    .flatMap((group) => [group, ...(group.buckets ?? [])])
+    .reduce((most, { distinctError = 0 }) => Math.max(most, distinctError), 0);
