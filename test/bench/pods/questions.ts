@@ -71,6 +71,19 @@ export function loggerAt(api: string, topics: string, terms: Terms, reword = una
       const text = await search('/fields', { limit: '200', values: '5', sample: '5000' });
       return JSON.parse(text).fields.length;
     }),
+    highest: (q: string, field: string) =>
+      shownAs(`${q}, highest=${field}`, async () => {
+        const rows = linesOf(await search('', { q, highest: field, limit: '20' })).slice(0, -1);
+        return sum(rows.map((row) => JSON.parse(row).measure));
+      }),
+    /** Adds up one number of all groups. */
+    stats: (q: string, [name, value]: readonly [string, string], number: string) =>
+      shownAs(`${q}, ${name}=${value}`, async () => {
+        const { groups } = JSON.parse(
+          await search('/stats', { q, by: 'container', limit: '1000', [name]: value }),
+        );
+        return sum(groups.map((group: Record<string, number>) => group[number] ?? 0));
+      }),
     entries: (query: string) => shownAs(query, async () => (await values({ query, limit: '1000' })).length),
     volume: (selection: string) =>
       shownAs(selection, () =>
@@ -108,6 +121,8 @@ export function peerAt(url: string, terms: Terms, period: Query = {}) {
             Number(JSON.parse(row).n),
           ),
         ),
+    total: (query: string, field: string) => async () =>
+      sum((await rows(query)).map((row) => Number(JSON.parse(row)[field]) || 0)),
     fields: async () => (await rows('* | limit 5000 | facets 5')).length,
     patterns: async () => (await rows('* | collapse_nums prettify | top 50 by (_msg)')).length,
     p99: (filter: string, field: string) => async () =>
@@ -138,6 +153,10 @@ function pairsOf(
   );
   const expression = ` ${word} [a-z]+ [0-9]+`;
   const idStart = traceId.slice(0, 8);
+  const inJson = `namespace:=${terms.jsonNamespace}`;
+  const unpacked = (field: string): string => `${json[1]} | unpack_json fields (${field})`;
+  const byContainer = (field: string, statistic: string): Ask =>
+    peer.total(`${unpacked(field)} | stats by (k8s.container.name) ${statistic} n`, 'n');
   return {
     'newest 100 lines': [own.rows(''), peer.newest('*')],
     'histogram in the web UI': [own.counts(''), peer.counts('*')],
@@ -160,6 +179,19 @@ function pairsOf(
     'count, IP address': [own.counts(address), peer.counts(`"${address}"`)],
     'count, regular expression': [own.counts(`/${expression}/`), peer.counts(`~"${expression}"`)],
     'log patterns': [own.patterns, peer.patterns],
+    'sum of a field, by container': [own.stats(inJson, ['field', 'ms'], 'sum'), byContainer('ms', 'sum(ms)')],
+    '20 slowest requests': [
+      own.highest(inJson, 'ms'),
+      peer.total(`${unpacked('ms')} | filter ms:* | sort by (ms desc) limit 20`, 'ms'),
+    ],
+    'distinct users, by container': [
+      own.stats(inJson, ['distinct', 'user'], 'distinct'),
+      byContainer('user', 'count_uniq(user)'),
+    ],
+    'share of failed requests, by container': [
+      own.stats(inJson, ['share', 'status:>=500'], 'shareCount'),
+      byContainer('status', 'count() lines, count() if (status:>=500)'),
+    ],
     'LogQL: lines with a trace id': [
       own.entries(`{namespace=~".+"} |= "${traceId}"`),
       peer.newest(traceId, 1000),

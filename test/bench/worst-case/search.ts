@@ -93,6 +93,11 @@ export const SEARCH_CASES: readonly WorstCase[] = [
     limit: scale * 100,
     buckets: 100,
   })),
+  searching('highest', 'random', '/search', (scale) => ({
+    highest: 'ts',
+    limit: scale * 100,
+    fields: 'true',
+  })),
   searching('list', 'random', '/search/fields', (scale) => ({ limit: scale * 100, values: 100 })),
   searching('patterns', 'messages', '/search/patterns', (scale) => ({
     limit: scale * 100,
