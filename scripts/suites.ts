@@ -316,7 +316,7 @@ export const SUITES: Readonly<Record<string, Suite>> = {
       about: 'the chart with each of its features, and how pods start and stop',
       tier: 'release',
       lane: 'cluster',
-      minutes: 73,
+      minutes: 85,
       tools: ['Kubernetes', 'Alertmanager', 'Go', 'HAProxy', 'JDK', 'Maven', 'pip', 'Rust'],
     },
     files: 'test/e2e/**/*.test.ts',

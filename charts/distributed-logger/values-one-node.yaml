@@ -25,6 +25,7 @@ api:
 
 collector:
   enabled: true
+  builtin: true
   # If several Kubernetes clusters export to the same Parquet table, give each a different name.
   clusterName: kubernetes
   topicPerNamespace: true

@@ -15,6 +15,7 @@ producer:
 
 collector:
   enabled: true
+  builtin: true
   topicPerNamespace: true
   multiline: true
   events: true

@@ -20,6 +20,12 @@ producer:
   resources:
     limits: {memory: 384Mi}
 
+collector:
+  containerSecurityContext:
+    readOnlyRootFilesystem: false
+    # The collector runs as root, but the sources belong to the image's user.
+    capabilities: {add: [DAC_OVERRIDE]}
+
 extraObjects:
   - apiVersion: apps/v1
     kind: Deployment

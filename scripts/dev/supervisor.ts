@@ -20,12 +20,16 @@ const RETRY_MS = 15_000;
 const ERROR_MAX_CHARACTERS = 8192;
 
 const { DEV_SOURCES_URL, DLOG_API_PORT = '8080', DLOG_PRODUCER_PORT = '8081' } = process.env;
+const command = process.argv.slice(2);
+const COLLECTOR_PORT = '8888';
 /** The programs that run until they are stopped, by their folders in `dist`. */
 const PORTS: Readonly<Record<string, string>> = {
   logger: DLOG_API_PORT,
   producer: DLOG_PRODUCER_PORT,
+  collector: COLLECTOR_PORT,
+  // Without this argument, the watcher runs beside the OpenTelemetry Collector, which has the port.
+  ...(command[1]?.startsWith('--config=') && { events: COLLECTOR_PORT }),
 };
-const command = process.argv.slice(2);
 const port = PORTS[basename(dirname(command[0] ?? ''))];
 
 class Program {

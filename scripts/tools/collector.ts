@@ -1,4 +1,4 @@
-// Builds OpenTelemetry's Collector from the module in collector/, for test/shippers and for clusters without a registry.
+// Builds OpenTelemetry's Collector from the module in collector/, for `npm run test:opentelemetry` and for clusters without a registry.
 // It takes minutes the first time; `npx node scripts/tools/collector.ts` does it ahead of the tests.
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -12,7 +12,7 @@ const BUILD_TIMEOUT_MS = 3_600_000;
 const FLAGS = ['-trimpath', '-ldflags=-s -w'];
 
 /**
- * Resolves with the path of a static program, which is alone in its directory. Only benchmarks and faults need it optimized: compiling
+ * Resolves with the path of a static program, which is alone in its directory. Only benchmarks need it optimized: compiling
  * costs far more than the other tests' use of it.
  */
 export async function buildCollector({ isOptimized = false } = {}): Promise<string> {

@@ -11,13 +11,13 @@ import { merged, type Values } from '../support/values.ts';
 const NAME = 'distributed-logger';
 const ARM = { 'kubernetes.io/arch': 'arm64' };
 
-const builtinFrom = async (file: string, collector = {}) =>
+const valuesIn = async (file: string, collector = {}) =>
   merged(parse(await readFile(`${chartDirectory}/${file}`, 'utf8')), {
-    collector: { enabled: true, builtin: true, ...collector },
+    collector,
   });
-const pods = await builtinFrom('values-pods.yaml');
-const secure = await builtinFrom('values-secure.yaml');
-const remote = await builtinFrom('values-remote.yaml', {
+const pods = await valuesIn('values-pods.yaml');
+const secure = await valuesIn('values-secure.yaml', { enabled: true, builtin: true });
+const remote = await valuesIn('values-remote.yaml', {
   endpoint: 'https://logs.test:8443/central/',
   clusterName: 'prod',
   tokenSecret: { name: 'token' },

@@ -55,8 +55,11 @@ describe('the image', () => {
     assert.ok(stage('build').includes(shim('/nodejs/bin/node --max-old-space-size=32')));
     assert.match(stage('product'), /^COPY --from=build \/usr\/local\/bin\/dlog \/usr\/local\/bin\/dlog$/m);
     assert.ok(stage('dev').includes(shim('/usr/bin/env -S node --max-heap-size=32')));
-    const [, programs = ''] = /for program in (.*); do/.exec(stage('dev')) ?? [];
-    assert.deepEqual(programs.split(' '), ['logger', 'producer', 'secrets', 'events', 'relay', 'cli']);
+    const programs = stage('dev')
+      .match(/(?<=for program in ).*(?=; do)/g)
+      .join(' ')
+      .split(' ');
+    assert.deepEqual(programs, ['logger', 'producer', 'secrets', 'relay', 'cli', 'collector', 'events']);
   });
 
   it('gets all files that it copies through .dockerignore', async () => {

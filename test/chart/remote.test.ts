@@ -35,8 +35,14 @@ test('a remote release has only the collectors and the Events pod, which collect
     values: merged(pods, { collector: { clusterName: 'prod', topic: 'remote-pods.prod' } }),
   });
   for (const name of [`${NAME}-collector`, `${NAME}-events`]) {
-    const [own, usual] = [objects, local].map((all) => get(all, 'ConfigMap', name).data['config.yaml']);
-    assert.equal(own, usual.replace(`http://${NAME}-leader.default.svc:8080`, 'http://127.0.0.1:4319'));
+    const [own, usual] = [objects, local].map((all) =>
+      JSON.parse(get(all, 'ConfigMap', name).data['config.json']),
+    );
+    assert.deepEqual(own, {
+      ...usual,
+      endpoint: 'https://logs.test:8443',
+      caFile: '/secrets/endpoint-ca/ca.crt',
+    });
   }
 });
 

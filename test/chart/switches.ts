@@ -61,10 +61,9 @@ const ofCollector = (value: unknown, line: string, ...alsoChanges: string[]): Sw
   changes: [COLLECTOR, ...alsoChanges],
 });
 
-const BUILTIN = { collector: { builtin: true } };
 const ofBuiltin = (value: unknown, line: string): Switch => ({
   ...ofCollector(value, line, COLLECTOR_SETTINGS),
-  along: BUILTIN,
+  along: { collector: { builtin: true } },
 });
 
 const ofAlerts = (value: unknown, line: string, along = {}): Switch => ({
@@ -989,13 +988,12 @@ export const SWITCHES: Readonly<Record<string, Switch>> = {
   'collector.endpoint': {
     value: 'https://other.test/logs',
     within: 'remote',
-    line: 'args: ["4319", "https://other.test/logs"]',
-    changes: [COLLECTOR, 'Deployment/-events'],
+    line: '"endpoint": "https://other.test/logs",',
+    changes: [COLLECTOR, COLLECTOR_SETTINGS, 'Deployment/-events', 'ConfigMap/-events'],
   },
   'collector.proxy': {
     value: 'http://proxy.test:3128',
     within: 'remote',
-    along: BUILTIN,
     line: '"proxy": "http://proxy.test:3128",',
     changes: [COLLECTOR, COLLECTOR_SETTINGS, 'Deployment/-events', 'ConfigMap/-events'],
   },

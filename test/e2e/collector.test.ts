@@ -1,4 +1,4 @@
-// Tests the collector in a namespace of its own, with TLS and tokens. A pod on each node writes numbered lines while the leader
+// Tests each collector in a namespace of its own, with TLS and tokens. A pod on each node writes numbered lines while the leader
 // and a collector are killed, another collector is replaced and a file is rotated. The tests run in order and share one cluster.
 import assert from 'node:assert/strict';
 import { rm } from 'node:fs/promises';
@@ -79,7 +79,7 @@ function workloads() {
   ];
 }
 
-describe('the collector on a cluster', () => {
+function collectorSteps(builtin: boolean): void {
   let stack: Stack;
   let secrets: KubeSecrets;
   let secure: SecureStack;
@@ -94,12 +94,13 @@ describe('the collector on a cluster', () => {
   });
 
   before(async () => {
-    if (LAB) await loadCollectorImage(LAB);
+    if (LAB && !builtin) await loadCollectorImage(LAB);
     agents = await Namespace.create('agents');
     shop = await Namespace.create('shop');
     const { api, networkPolicy } = await secureValues();
     const collector = {
       enabled: true,
+      builtin,
       namespace: agents.name,
       includeNamespaces: ['dlog-*', shop.name],
       tokenSecret: { name: 'sender' },
@@ -273,6 +274,7 @@ describe('the collector on a cluster', () => {
       const errors = await search(`pod:=${name} level:error`);
       assert.equal(new Set(errors.map(({ message }) => message)).size, Math.ceil(written.length / 10));
       console.log(`${name}: ${written.length} lines, ${rows.length - written.length} stored twice`);
+      if (builtin) assert.equal(rows.length, written.length);
     }
   });
 
@@ -297,4 +299,7 @@ describe('the collector on a cluster', () => {
     );
     assert.deepEqual(await search(`${ofLoggers} (message:/^Received / OR event:not-printed)`), []);
   });
-});
+}
+
+describe('the built-in collector on a cluster', () => collectorSteps(true));
+describe('the OpenTelemetry Collector on a cluster', () => collectorSteps(false));

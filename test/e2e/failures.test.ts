@@ -7,12 +7,10 @@ import { parse } from 'yaml';
 import { FAILURES, loadDepotImage, workloadsOf } from '../fixtures/failures/depot.ts';
 import { runCli } from '../support/cli.ts';
 import { eventually, Namespace } from '../support/cluster.ts';
-import { loadCollectorImage } from '../support/kube-images.ts';
 import { CHART, NAME, RECOVERY_MS, RELEASE, Stack } from '../support/kube-stack.ts';
 import { storySteps } from '../support/kube-story.ts';
 import { readerOf } from './pods/install.ts';
 
-const { LAB } = process.env;
 /** Long enough for each program to log each of its usual messages. */
 const HEALTHY_MS = 30_000;
 const SILENT_NODE_MS = 8 * 60_000;
@@ -28,7 +26,7 @@ describe('ten failures after a rollout', () => {
   const lineOf = ({ value }) => JSON.parse(value);
 
   before(async () => {
-    await Promise.all([loadDepotImage(), LAB && loadCollectorImage(LAB)]);
+    await loadDepotImage();
     const pods = parse(await readFile(`${CHART}/values-pods.yaml`, 'utf8'));
     // No hostPath, as on GKE Autopilot. Without the loggers' own lines, the nodes are quiet in the last step.
     const collector = { ...pods.collector, hostPath: '', excludeNamespaces: ['dlog-*'] };

@@ -92,7 +92,7 @@ describe('a remote cluster', { skip: !LAB && 'needs LAB' }, () => {
     const counts = await lines.check();
     console.log(JSON.stringify(counts));
     assert.ok(counts.inOrder > 0);
-    assertAsPrinted(counts, false);
+    assertAsPrinted(counts);
   }
 
   const dlog = async (...args: string[]): Promise<string> => {

@@ -2,7 +2,6 @@
 import assert from 'node:assert/strict';
 import { historyNow } from '../../src/verify/index.ts';
 import { eventually, isReady, type Namespace, run } from '../support/cluster.ts';
-import { loadOptimizedCollectorImage } from '../support/kube-images.ts';
 import { signalContainer } from '../support/kube-kill.ts';
 import { Lines } from '../support/kube-lines.ts';
 import { installForPods } from '../support/kube-pods-install.ts';
@@ -73,8 +72,6 @@ async function nodeNames(): Promise<string[]> {
   return names.split('\n').flatMap((line) => (line === '' ? [] : [line.replace(/^node\//, '')]));
 }
 
-let optimizedCollectorTag: string | undefined;
-
 export class Arena implements AsyncDisposable {
   readonly stack: Stack;
   readonly lab: Lab | null;
@@ -104,14 +101,6 @@ export class Arena implements AsyncDisposable {
     await using cleanup = new AsyncDisposableStack();
     const stack = await installForPods('values-pods.yaml', { ...VALUES, ...values }, cleanup, options);
     return new Arena(stack, await nodeNames(), await Lines.start(stack, cleanup), cleanup);
-  }
-
-  /** The lab's usual, unoptimized Collector needs twice the processor time, and so can fall two rotations behind in a flood. */
-  static async openForFloods(): Promise<Arena> {
-    const { LAB } = process.env;
-    if (!LAB) return Arena.open();
-    optimizedCollectorTag ??= await loadOptimizedCollectorImage(LAB);
-    return Arena.open({ collector: { image: { tag: optimizedCollectorTag } } });
   }
 
   /** The chart without a values file, for clients that have no token. */
@@ -157,8 +146,14 @@ export class Arena implements AsyncDisposable {
     return this.#placed(CONSUL);
   }
 
+  /** Those of the nodes, without the pod for Events. */
+  collectors(): Promise<Placed[]> {
+    return this.#placed('app.kubernetes.io/component=collector,!distributed-logger/collects');
+  }
+
   async pod(name: string): Promise<Placed> {
-    const found = [...(await this.loggers()), ...(await this.consuls())].find((pod) => pod.name === name);
+    const pods = await this.#placed('app.kubernetes.io/component in (logger,consul,collector)');
+    const found = pods.find((pod) => pod.name === name);
     assert.ok(found, `no pod ${name}`);
     return found;
   }

@@ -11,7 +11,7 @@ export interface Installation extends AsyncDisposable {
 
 export async function openInstallation({ hasViews }: { hasViews: boolean }): Promise<Installation> {
   await using unlessOpen = new AsyncDisposableStack();
-  const arena = unlessOpen.use(await Arena.openForFloods());
+  const arena = unlessOpen.use(await Arena.open());
   const views = hasViews ? unlessOpen.use(await Views.open(arena)) : undefined;
   const cleanup = unlessOpen.move();
   return { arena, views, [Symbol.asyncDispose]: () => cleanup.disposeAsync() };
@@ -21,9 +21,9 @@ async function assertRecovered({ arena, views }: Installation): Promise<void> {
   await arena.whole();
   // The failed fault may have ended before these checks. What they find belongs to it.
   console.log(`lines of the failed fault: ${JSON.stringify(await arena.lines.check())}`);
-  await views?.check(true).catch(console.log);
-  assertAsPrinted(await arena.lines.check(), false);
-  await views?.check(false);
+  await views?.check().catch(console.log);
+  assertAsPrinted(await arena.lines.check());
+  await views?.check();
 }
 
 export class Installations implements AsyncDisposable {

@@ -42,6 +42,8 @@ const SHORT: readonly string[] = [
   'volume restored under its old uid, a follower',
   'kubectl rollout restart',
   'webhook delays patches 5 s + all nodes drained in turn',
+  'collectors killed and then replaced, on all nodes',
+  "flood and rotations + SIGKILL of the leader and of that node's collector",
   'flood, rotations and short Jobs + SIGSTOP of the leader',
   'API server stopped + SIGKILL of the leader',
 ];

@@ -43,8 +43,6 @@ export interface Outcome {
   readonly results: Result[];
   readonly report: Report;
   readonly lines: LineCounts;
-  /** A node has lost power, and its collector with it. */
-  readonly wasCollectorKilled: boolean;
 }
 
 export function startLoad(arena: Arena, name: string, nodes: readonly string[]): Promise<Load> {
@@ -85,7 +83,7 @@ export async function runFault(
     await forget(plan, recordings);
     const outcome = await outcomeOf(arena, struck, recordings);
     assertNothingLost(outcome);
-    await views?.check(outcome.wasCollectorKilled);
+    await views?.check();
     if (fault.goal?.alwaysRouted)
       for (const { emptied, plainUnknown, plainRefused } of outcome.results)
         assert.deepEqual(
@@ -188,12 +186,12 @@ export async function outcomeOf(
     return { ...worstOf(one, measured), ...totals, verdict, counts };
   });
   for (const result of results) console.log(JSON.stringify(result));
-  return { results, report, lines, wasCollectorKilled: struck.some(({ plan }) => plan.lost.length > 0) };
+  return { results, report, lines };
 }
 
-export function assertNothingLost({ report, lines, wasCollectorKilled }: Outcome): void {
+export function assertNothingLost({ report, lines }: Outcome): void {
   assert.equal(report.verdict, 'valid', reportText(report));
-  assertAsPrinted(lines, wasCollectorKilled);
+  assertAsPrinted(lines);
 }
 
 function worstOf(

@@ -53,7 +53,7 @@ else test(`${minutes} minutes of faults by chance: ${again}`, faultsByChance);
 async function faultsByChance(): Promise<void> {
   const faults = FAULTS.filter(({ needs, long }) => !long && (needs === 'kubectl' || process.env.LAB));
   const directory = await mkdtemp(join(tmpdir(), 'dlog-soak-'));
-  await using arena = await Arena.openForFloods();
+  await using arena = await Arena.open();
   const gauges = new Gauges(arena);
   const endMs = performance.now() + minutes * MS_PER_MINUTE;
   let acknowledged = 0;

@@ -73,7 +73,7 @@ export class Views implements AsyncDisposable {
   }
 
   /** Compares what each view has shown since the last check with what the pods have printed. */
-  async check(wasCollectorKilled: boolean): Promise<void> {
+  async check(): Promise<void> {
     const { lines } = this.#arena;
     this.#stored.tally.expect(await lines.printed());
     const until = new Date().toISOString();
@@ -84,7 +84,7 @@ export class Views implements AsyncDisposable {
     const views = [this.#stored, this.#followed, this.#stream];
     const shown = Object.fromEntries(views.map(({ name, tally }) => [name, tally.take()]));
     console.log(JSON.stringify(shown));
-    for (const { name } of views) assertAsPrinted(shown[name], wasCollectorKilled, name);
+    for (const { name } of views) assertAsPrinted(shown[name], name);
   }
 
   get #release(): string {

@@ -89,7 +89,7 @@ export class Rules {
   /** Also ends the printing pods, because the faults that follow may lose the lines that a node has not sent. */
   async linesAreAsPrinted(): Promise<void> {
     const { lines } = this.#maintenance.arena;
-    assertAsPrinted(await lines.check(), false);
+    assertAsPrinted(await lines.check());
     await lines.namespace.kubectl(['delete', 'daemonset', 'writer']);
   }
 

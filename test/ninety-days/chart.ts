@@ -73,7 +73,9 @@ export async function renderPodsChart(chart: string, values: Record<string, unkn
   const objects = manifests(text);
   const logger = onlyContainer(spec(objects, 'StatefulSet', RELEASE).template);
   const variables = environment(objects, logger, new Proxy({}, { get: () => 'of the pod' }));
-  const [, collectorTopic] = /Dlog-Topic: (\S+)/.exec(text) ?? assert.fail('the collector names no topic');
+  // The chart of a release may have the OpenTelemetry Collector.
+  const [collectorTopic] =
+    /(?<="header": "|Dlog-Topic: )[^\s"]+/.exec(text) ?? assert.fail('the collector names no topic');
   return {
     environment: Object.fromEntries(Object.entries(variables).filter(([name]) => !OF_POD.test(name))),
     topics: objects.find(({ data }) => data?.['topics.json']).data['topics.json'],

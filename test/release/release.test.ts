@@ -12,7 +12,7 @@ import { findVmalert } from '../../scripts/tools/index.ts';
 import { scriptPod } from '../e2e/pods/install.ts';
 import { copyRepository, Machine } from '../install/machine.ts';
 import { eventually, Namespace, run } from '../support/cluster.ts';
-import { loadCollectorImage, loadImage } from '../support/kube-images.ts';
+import { loadImage } from '../support/kube-images.ts';
 import { CHART, RECOVERY_MS } from '../support/kube-stack.ts';
 import { storySteps } from '../support/kube-story.ts';
 import { Command, terminalEnvironment, withDocker } from '../support/user-project.ts';
@@ -89,7 +89,6 @@ describe('a release', () => {
     });
     Object.assign(user.environment, registry.environment, { KUBECONFIG, npm_config_prefix: user.prefix });
     await buildAndPublish();
-    if (LAB) await loadCollectorImage(LAB);
   });
 
   after(async () => {

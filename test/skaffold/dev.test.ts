@@ -5,7 +5,7 @@ import { after, before, describe } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ROLE_LABEL } from '../../src/kubernetes/index.ts';
 import { eventually, isReady, run } from '../support/cluster.ts';
-import { imageOf, loadCollectorImage } from '../support/kube-images.ts';
+import { imageOf } from '../support/kube-images.ts';
 import { CHART, RECOVERY_MS } from '../support/kube-stack.ts';
 import { storySteps } from '../support/kube-story.ts';
 import { type Command, documented, UserProject } from '../support/user-project.ts';
@@ -222,7 +222,6 @@ describe('skaffold dev', () => {
   step('Ctrl-C removes the release, and leaves the other install as it was', end);
 
   step('the profile pods continues the log, collects lines, and asks for a token', async () => {
-    if (LAB) await loadCollectorImage(LAB);
     await start('skaffold dev --profile pods');
     assert.equal((await ask('/api/v1/log')).status, 401);
     const token = await kubectl('create', 'token', `${NAME}-admin`, '--audience', NAME);
@@ -231,6 +230,12 @@ describe('skaffold dev', () => {
     await assertLogIsWhole(headers);
     await project.edit(EDITED, (text) => `${text}\nconsole.log('the third edit');\n`);
     await allRun('the first edit', 'the second edit', 'the third edit');
+    await eventually('the collectors and the watcher of Events run the edit', RECOVERY_MS, async () => {
+      const pods = await podsOf('app.kubernetes.io/component=collector');
+      for (const { metadata } of pods)
+        assert.match(await kubectl('logs', metadata.name), /^the third edit$/m);
+      return (pods.length > 1 && pods.every(isReady)) || undefined;
+    });
     const search = `/api/v1/search?${new URLSearchParams({ topic: `pods.${NAMESPACE}`, q: '"the third edit"' })}`;
     await eventually('the collector has stored the line', RECOVERY_MS, async () => {
       const rows = (await (await ask(search, { headers })).text()).trim().split('\n');

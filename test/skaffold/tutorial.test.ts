@@ -10,7 +10,7 @@ import { parse, parseAllDocuments } from 'yaml';
 import { installConda } from '../../scripts/tools/conda.ts';
 import { findBusybox, findPromtool } from '../../scripts/tools/index.ts';
 import { eventually, run } from '../support/cluster.ts';
-import { imageOf, loadCollectorImage, loadImage } from '../support/kube-images.ts';
+import { imageOf, loadImage } from '../support/kube-images.ts';
 import { CHART, RECOVERY_MS } from '../support/kube-stack.ts';
 import { storySteps } from '../support/kube-story.ts';
 import { UserProject } from '../support/user-project.ts';
@@ -121,7 +121,6 @@ describe('the Kubernetes tutorial', () => {
     await project.copyKubeconfig();
     if (!LAB) return;
     if (!IMAGES_LOADED) await run(LAB, ['consul-image', await imageOf('consul')]);
-    await loadCollectorImage(LAB);
     await loadPrometheusImage();
   });
   after(async () => {

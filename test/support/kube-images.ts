@@ -1,5 +1,5 @@
-// The images that tests on a cluster need. As a program, this file builds and loads those of the product, the last release, the
-// Collector and Consul. Tests load the last release and the Collector themselves, unless IMAGES_LOADED is set.
+// The images that tests on a cluster need. As a program, this file builds and loads those of the product, the last release and Consul.
+// Tests load the last release themselves, unless IMAGES_LOADED is set.
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
@@ -20,7 +20,9 @@ export async function imageOf(part: 'collector' | 'consul'): Promise<string> {
   return `${repository}:${tag}`;
 }
 
-async function loadCollector(lab: string, name: string, program: string): Promise<void> {
+/** The lab has no registry, so it gets an OpenTelemetry Collector that is compiled here, under the name that the chart asks for. */
+export async function loadCollectorImage(lab: string): Promise<void> {
+  const [name, program] = [await imageOf('collector'), await buildCollector()];
   const directory = await mkdtemp(join(tmpdir(), 'distributed-logger-image-'));
   try {
     const file = join(directory, 'Dockerfile');
@@ -29,18 +31,6 @@ async function loadCollector(lab: string, name: string, program: string): Promis
   } finally {
     await rm(directory, { recursive: true });
   }
-}
-
-/** The lab has no registry, so it gets a Collector that is built here, under the name that the chart asks for. */
-export async function loadCollectorImage(lab: string): Promise<void> {
-  if (!IMAGES_LOADED) await loadCollector(lab, await imageOf('collector'), await buildCollector());
-}
-
-/** For benchmarks and faults. Resolves with its tag. */
-export async function loadOptimizedCollectorImage(lab: string): Promise<string> {
-  const name = `${await imageOf('collector')}-optimized`;
-  await loadCollector(lab, name, await buildCollector({ isOptimized: true }));
-  return name.slice(name.lastIndexOf(':') + 1);
 }
 
 export async function loadReleaseImage({
@@ -68,7 +58,6 @@ if (import.meta.main) {
   await loadImage(IMAGE, '.');
   await Promise.all([
     release(LAST_RELEASE).then(loadReleaseImage),
-    LAB && loadCollectorImage(LAB),
     LAB && run(LAB, ['consul-image', await imageOf('consul')], { timeoutMs: BUILD_TIMEOUT_MS }),
   ]);
 }

@@ -137,10 +137,8 @@ export class Tally {
   }
 }
 
-/** A killed collector reads lines again, and sends its unanswered requests last. */
-export function assertAsPrinted(counts: LineCounts, wasCollectorKilled: boolean, where = 'the log'): void {
-  const { inOrder, repeated, misordered } = counts;
-  const allowed = { ...NO_LINES, inOrder, ...(wasCollectorKilled && { repeated, misordered }) };
+export function assertAsPrinted(counts: LineCounts, where = 'the log'): void {
+  const allowed = { ...NO_LINES, inOrder: counts.inOrder };
   assert.deepEqual(counts, allowed, `pods' lines in ${where}: ${JSON.stringify(counts)}`);
 }
 
@@ -202,19 +200,22 @@ export class Lines {
   }
 
   /** On one node, a pod prints lines and traces through two rotations, beside a flood and short Jobs. Resolves when all have ended. */
-  async printHeavily(node: string): Promise<void> {
+  async printHeavily(node: string, jobs = JOBS): Promise<void> {
     const runJobs = async () => {
-      for (let job = 0; job < JOBS; job += 1) {
-        const pod = await this.#print(printerOf('job', node));
-        await sleep(JOB_STAYS_MS);
-        await this.#namespace.kubectl(['delete', 'pod', pod, '--wait=false']);
-      }
+      for (let job = 0; job < jobs; job += 1) await this.runJob(node);
     };
     await Promise.all([
       this.#print(printerOf('text', node)),
       this.#print(printerOf('flood', node)),
       runJobs(),
     ]);
+  }
+
+  /** A pod prints a few lines, and is deleted soon after its end. */
+  async runJob(node: string): Promise<void> {
+    const pod = await this.#print(printerOf('job', node));
+    await sleep(JOB_STAYS_MS);
+    await this.#namespace.kubectl(['delete', 'pod', pod, '--wait=false']);
   }
 
   async #print({ run, count, pod }: ReturnType<typeof printerOf>): Promise<string> {

@@ -3,7 +3,6 @@ import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parse } from 'yaml';
-import { loadCollectorImage } from './kube-images.ts';
 import { CHART, type InstallOptions, RELEASE, Stack } from './kube-stack.ts';
 import { merged } from './values.ts';
 
@@ -15,9 +14,12 @@ export async function installForPods(
   options: InstallOptions = {},
 ): Promise<Stack> {
   const { LAB } = process.env;
-  const own = { logger: {}, producer: {}, ...parse(await readFile(`${CHART}/${file}`, 'utf8')) };
+  const own = {
+    logger: {},
+    producer: {},
+    ...parse(await readFile(`${options.chart ?? CHART}/${file}`, 'utf8')),
+  };
   if (LAB) {
-    await loadCollectorImage(LAB);
     // The lab's nodes share this machine's folders.
     own.collector.hostPath = await mkdtemp(join(tmpdir(), 'dlog-collector-'));
     cleanup.defer(() => rm(own.collector.hostPath, { recursive: true, force: true, maxRetries: 5 }));

@@ -1,13 +1,18 @@
 // The bytes in every place where collected lines rest. On the lab, volumes and queues are folders of this machine.
+
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { zstdDecompressSync } from 'node:zlib';
 import { GetObjectCommand } from '@aws-sdk/client-s3';
-import type { Stack } from '../../support/kube-stack.ts';
+import { Lab } from '../../faults/lab.ts';
+import { LOGGERS, type Stack } from '../../support/kube-stack.ts';
 import { BUCKET, type S3Server } from '../../support/s3-server.ts';
 import { HOST_PATH } from './install.ts';
 
 const ZSTD_MAGIC = Buffer.from('28b52ffd', 'hex');
+/** Longer than a line takes from its pod to the queue. */
+const FROZEN_MS = 4000;
 
 /** A file, and the content of each zstd frame in it. */
 function withFrames(file: Buffer): Buffer[] {
@@ -22,19 +27,34 @@ function withFrames(file: Buffer): Buffer[] {
   return parts;
 }
 
-async function filesIn(folder: string, prefix = ''): Promise<Buffer[]> {
+async function filesIn(folder: string, part = ''): Promise<Buffer[]> {
   const entries = await readdir(folder, { recursive: true, withFileTypes: true });
   return Promise.all(
     entries
-      .filter((entry) => entry.isFile() && entry.name.startsWith(prefix))
+      .filter((entry) => entry.isFile() && entry.parentPath.includes(part))
       .map(({ parentPath, name }) => readFile(join(parentPath, name))),
   );
 }
 
+/** A collector removes each request that is stored, so the loggers are frozen for a moment. */
+async function waitingInQueues(stack: Stack): Promise<Buffer[]> {
+  const lab = Lab.fromEnvironment() as Lab;
+  const pids = (await stack.namespace.pods(LOGGERS)).map(({ status }) =>
+    lab.pidOf(status.containerStatuses[0].containerID.replace(/^.*:\/\//, '')),
+  );
+  try {
+    for (const pid of pids) process.kill(pid, 'SIGSTOP');
+    await sleep(FROZEN_MS);
+    // The files of the release's former OpenTelemetry Collector are beside this folder.
+    return await filesIn(HOST_PATH, '/builtin');
+  } finally {
+    for (const pid of pids) process.kill(pid, 'SIGCONT');
+  }
+}
+
 /** By the name of the place. Rejects if a file is deleted meanwhile. */
 export async function storedBytes(stack: Stack, s3: S3Server, url: string): Promise<[string, Buffer][]> {
-  // Beside the queues, the receivers keep the first 1,000 bytes of each log file as they are, to recognize the file.
-  const places: Record<string, Buffer[]> = { queues: await filesIn(HOST_PATH, 'exporter_'), bucket: [] };
+  const places: Record<string, Buffer[]> = { queues: await waitingInQueues(stack), bucket: [] };
   for (const { name } of await stack.loggers()) {
     const { volumeName } = (await stack.namespace.get('pvc', `data-${name}`)).spec;
     places[name] = await filesIn((await stack.namespace.get('pv', volumeName)).spec.hostPath.path);

@@ -1,6 +1,7 @@
 // All faults, in the order in which they run.
 import type { Fault } from '../fault.ts';
 import { CLOCKS } from './clocks.ts';
+import { COLLECTORS } from './collectors.ts';
 import { DISKS } from './disks.ts';
 import { DRAINS } from './drains.ts';
 import { FLOODS } from './floods.ts';
@@ -25,6 +26,7 @@ export const FAULTS: readonly Fault[] = [
   ...CLOCKS,
   ...ROLLOUTS,
   ...DRAINS,
+  ...COLLECTORS,
   ...FLOODS,
 ];
 

@@ -15,7 +15,6 @@ import { gaugeOf } from '../../bench/search/loggers.ts';
 import { published, tableOf } from '../../bench/table.ts';
 import { rssMiB, threadsMs } from '../../bench/usage.ts';
 import { eventually } from '../../support/cluster.ts';
-import { loadOptimizedCollectorImage } from '../../support/kube-images.ts';
 import { installForPods } from '../../support/kube-pods-install.ts';
 import { RECOVERY_MS, type Stack } from '../../support/kube-stack.ts';
 import { Lab } from '../lab.ts';
@@ -23,7 +22,7 @@ import { highestRate } from './noisy-pod.ts';
 import { NAMESPACES, PODS, topicsOf, Writers } from './writers.ts';
 
 const SECONDS_PER_DAY = 86_400;
-/** Sent before the first measurement. Until then, V8 is still optimizing the loggers' code, and the collectors parse lines twice. */
+/** Sent before the first measurement. Until then, V8 is still optimizing the code of the loggers and the collectors. */
 const WARMUP_BYTES = 30e6;
 /** Before each rate is measured, so that the queues have settled. */
 const SETTLE_SECONDS = 40;
@@ -147,7 +146,6 @@ assert.ok(lab, 'LAB is not set');
 await using cleanup = new AsyncDisposableStack();
 const values = {
   logger: { extraEnv: [{ name: 'DLOG_MERGE_AFTER_MS', value: MERGE_AFTER }] },
-  collector: { image: { tag: await loadOptimizedCollectorImage(process.env.LAB) } },
 };
 const stack = await installForPods('values-pods.yaml', values, cleanup);
 lab.lowerProvisioner();

@@ -1,7 +1,7 @@
 # The README's install, on the lab instead of kind.
 
 # step NUMBER TEXT
-step() { say "step $1 of 5, after $((SECONDS / 60)) min: $2"; }
+step() { say "step $1 of 4, after $((SECONDS / 60)) min: $2"; }
 
 install_chart() {
   local image
@@ -15,13 +15,11 @@ install_chart() {
   step 2 'starting the cluster'
   cluster_up
   eval "$(print_env)"
-  step 3 "compiling OpenTelemetry's Collector, which takes minutes"
-  "$node_program" scripts/tools/collector.ts >/dev/null
-  step 4 'building the images'
+  step 3 'building the images'
   # By itself first, because the next command prints no progress.
   LAB_NO_NODES=yes build_image "$image" .
   LAB=$here/lab IMAGE=$image IMAGES_LOADED='' "$node_program" test/support/kube-images.ts
-  step 5 'installing the chart'
+  step 4 'installing the chart'
   kubectl config set-context --current --namespace logs
   helm upgrade --install distributed-logger charts/distributed-logger --values charts/distributed-logger/values-pods.yaml --create-namespace --wait
 

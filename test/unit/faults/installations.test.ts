@@ -25,9 +25,9 @@ class StandIn {
   };
 
   readonly views = {
-    check: async (wasCollectorKilled) => {
+    check: async () => {
       this.#view.expect(await this.arena.lines.printed());
-      assertAsPrinted(this.#view.take(), wasCollectorKilled, 'the view');
+      assertAsPrinted(this.#view.take(), 'the view');
     },
   };
 
@@ -69,8 +69,8 @@ async function runFaults(t, damage: (installation: StandIn) => void) {
     const running = installations.use(async (installation) => {
       await installation.arena.whole();
       fault(installation);
-      assertAsPrinted(await installation.arena.lines.check(), false);
-      await installation.views.check(false);
+      assertAsPrinted(await installation.arena.lines.check());
+      await installation.views.check();
     });
     results.push(
       await running.then(

@@ -29,7 +29,7 @@ test('faults are selected by parts of their names, and the short form selects ex
       'container SIGKILL, the leader',
     ],
   );
-  assert.equal(optionsOf(['--short']).faults.length, 24);
+  assert.equal(optionsOf(['--short']).faults.length, 26);
 });
 
 test('impossible options are refused', () => {

@@ -104,27 +104,27 @@ test('a line is in order, late or repeated, and is missing until it arrives', ()
   assert.equal(arrivals.missing, 3);
 });
 
-test('only a killed collector excuses a repeated or misplaced record, and nothing a lost or changed one', () => {
+test('a repeated, misplaced, lost or changed record fails the check', () => {
   const [trace, one, two] = [0, 1, 2].map((n) => recordOf('job-1', n));
-  const check = (records: string[], wasCollectorKilled: boolean) => {
+  const check = (records: string[]) => {
     const tally = new Tally();
     tally.expect(new Map([['job-1', 2]]));
     for (const record of records) tally.add(record);
-    assertAsPrinted(tally.take(), wasCollectorKilled);
+    assertAsPrinted(tally.take());
   };
-  check([trace, '{"reason":"Started"}', one, two], false);
-  check([trace, two, one, two], true);
-  assert.throws(() => check([trace, two, one], false), /"misordered":1/);
-  assert.throws(() => check([trace, one, one, two], false), /"repeated":1/);
-  assert.throws(() => check([trace, one], true), /"lost":1/);
-  assert.throws(() => check([trace, `${one}!`, two], true), /"changed":1/);
+  check([trace, '{"reason":"Started"}', one, two]);
+  assert.throws(() => check([trace, two, one, two]), /"misordered":1,"repeated":1/);
+  assert.throws(() => check([trace, two, one]), /"misordered":1/);
+  assert.throws(() => check([trace, one, one, two]), /"repeated":1/);
+  assert.throws(() => check([trace, one]), /"lost":1/);
+  assert.throws(() => check([trace, `${one}!`, two]), /"changed":1/);
   const parts = trace.split('\n');
-  check([...parts, one, two], false);
-  assert.throws(() => check([...parts.slice(0, -1), one, two], true), /"lost":1/);
-  assert.throws(() => check([trace, parts[2], one, two], false), /"repeated":1/);
-  assert.throws(() => check([one, ...parts, two], false), /"misordered":1,"repeated":0/);
-  assert.throws(() => check([trace, two, `${one}!`], true), /"changed":1/);
-  check([...parts.slice(1), one, two, parts[0]], true);
+  check([...parts, one, two]);
+  assert.throws(() => check([...parts.slice(0, -1), one, two]), /"lost":1/);
+  assert.throws(() => check([trace, parts[2], one, two]), /"repeated":1/);
+  assert.throws(() => check([one, ...parts, two]), /"misordered":1,"repeated":0/);
+  assert.throws(() => check([trace, two, `${one}!`]), /"changed":1/);
+  assert.throws(() => check([...parts.slice(1), one, two, parts[0]]), /"misordered":1.*"lost":0/);
 });
 
 test('a lost record counts once, also if it arrives later, and hides no other fault', () => {
