@@ -1,114 +1,27 @@
 // Blocks that a release has written are rebuilt after an upgrade, on the volume and in the bucket. Each version finds what its own parser
 // gives at every step, and none rebuilds the blocks of a later one.
 import assert from 'node:assert/strict';
-import fs, { globSync, mkdtempDisposableSync, readFileSync } from 'node:fs';
+import fs from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
-import { tmpdir } from 'node:os';
 import { test } from 'node:test';
 import { LoggerError } from '../../src/errors.ts';
-import { stateOf } from '../../src/search/index.ts';
-import { release } from '../support/releases.ts';
-import { loggerOf, rows } from '../support/search-engine.ts';
-import { ModelTopic, START_MS } from '../support/search-model.ts';
+import { rows } from '../support/search-engine.ts';
+import {
+  AFFECTED,
+  archived,
+  blockFilesOf,
+  COUNT,
+  clockOf,
+  filesOf,
+  MINUTE_MS,
+  memberOf,
+  ROWS,
+  topicOf,
+  versions,
+} from './rebuild/members.ts';
 
-const ROWS = 120;
-const SIZES = { blockBytes: 1000, tailBytes: 1, partBytes: 200 };
-const LINES = ['info: served {"status":503}', 'INFO paid Order(id=7, city=oslo)', 'KeyError: 3'];
-/** These read records while a block is outdated. */
-const AFFECTED = ['status:>=500', 'city:=oslo'];
-const UNAFFECTED = ['', 'paid', 'service:cart', 'level:>=error', 'error'];
-const COUNT = { kind: 'counts', by: { field: 'level', limit: 9 }, buckets: 1, span: [] };
-const MINUTE_MS = 60_000;
-
-const versions = {};
-for (const [name, commit] of Object.entries({
-  '0.6.0': '5fe409c4',
-  '0.8.0': '42ef1807',
-  '0.9.0': 'ad96d2f7',
-})) {
-  const released = await release(commit);
-  versions[name] = {};
-  for (const path of ['thread/engine', 'filter/query', 'fields/parse'])
-    Object.assign(versions[name], await released.import(`search/${path}.ts`));
-}
-
-function topicOf() {
-  const topic = new ModelTopic(1);
-  for (let row = 0; row < ROWS; row += 10) {
-    const records = Array.from({ length: 10 }, (_, at) => ({
-      key: `k${(row + at) % 50}`,
-      value: LINES[(row + at) % LINES.length],
-    }));
-    topic.append([{ partition: 0, laterMs: 1000, codec: 'none', records }]);
-  }
-  return topic;
-}
-
-/** A logger that can change its version. `shared` is another one's bucket. */
-function memberOf(topic, shared = undefined) {
-  const folder = mkdtempDisposableSync(`${tmpdir()}/dlog-rebuild-`);
-  const options = { directory: folder.path, sizes: SIZES, ...(shared && { archive: shared }) };
-  const logger = loggerOf(topic, options);
-  const archive = shared ?? logger.archive;
-  const updateOf = (more) => ({ partitions: topic.partitions.map(stateOf), wanted: [], ...more });
-  let version = null;
-  return Object.assign(Object.create(logger), {
-    archive,
-    files: () => globSync(`${folder.path}/*/*/*`).sort(),
-    async start(name = undefined) {
-      version = versions[name];
-      logger.restart();
-      const read = (...wanted) => topic.read(...wanted);
-      if (version)
-        logger.engine = new version.Engine(read, { ...options, archive, volume: () => logger.volume });
-      await logger.index();
-    },
-    rebuild: (more = {}) => logger.engine.rebuilder.update(updateOf(more)),
-    lead: () => logger.upload({ archive: archive.place }),
-    follow: () => logger.upload({ archive: { ...archive.place, isWriter: false } }),
-    outdated: async () => (await logger.engine.updateIndex(updateOf({ isPartial: true }))).outdatedBlocks,
-    /** Compares the counts with those of this version's parser. Returns the queries that have read records. */
-    async check() {
-      const reading = [];
-      for (const query of [...AFFECTED, ...UNAFFECTED]) {
-        const found = await logger.search({ query, output: COUNT });
-        const { records } = topic.partition(0);
-        const expected = version
-          ? records.filter(({ value }) => version.queryOf(query).matches(version.entryOf(value, START_MS)))
-          : topic.scan({ query, sinceMs: 0, untilMs: Number.POSITIVE_INFINITY });
-        assert.equal(found.matches, expected.length, query);
-        if (found.readBytes > 0) reading.push(query);
-      }
-      return reading;
-    },
-    [Symbol.dispose]() {
-      logger[Symbol.dispose]();
-      folder[Symbol.dispose]();
-    },
-  });
-}
-
-/** Stops the thread's clock, and returns a function that moves it forward. */
-function clockOf(t) {
-  let nowMs = performance.now();
-  t.mock.method(performance, 'now', () => nowMs);
-  return (ms) => {
-    nowMs += ms;
-  };
-}
-
-/** The leader of 0.8.0 has moved all records to the bucket, and has lost its volume. */
-async function archived(topic) {
-  const leader = memberOf(topic);
-  topic.partition(0).bucketBelow = ROWS;
-  await leader.start('0.8.0');
-  await leader.lead();
-  assert.ok(leader.archive.objects.size > 2);
-  return leader;
-}
-
-const filesOf = (member) => member.files().map((path) => readFileSync(path));
-const blockFilesOf = (member) => member.files().filter((path) => path.endsWith('.block'));
+/** The queries for which a version reads the records of a rebuilt block. 0.10.0 finds none of its corrected fields there. */
+const readingIn = (name) => (name === '0.10.0' ? ['city:=oslo'] : []);
 
 for (const name of Object.keys(versions))
   test(`the blocks of ${name} on the volume are rebuilt once, also through a rollback`, async () => {
@@ -123,7 +36,8 @@ for (const name of Object.keys(versions))
     const rebuilt = filesOf(logger);
     for (const next of [name, undefined]) {
       await logger.start(next);
-      assert.deepEqual(await logger.check(), []);
+      await logger.engine.rebuilder?.update(logger.updateOf());
+      assert.deepEqual(await logger.check(), readingIn(next));
     }
     assert.equal(await logger.outdated(), 0);
     assert.deepEqual(filesOf(logger), rebuilt);
@@ -167,7 +81,7 @@ for (const [kind, output] of Object.entries({ counts: COUNT, rows: rows(ROWS) })
     const query = 'city:=oslo OR level:error';
     const during = await logger.search({ query, output });
     assert.equal(await logger.outdated(), 0);
-    assert.equal(during.matches ?? during.hits.length, (2 * ROWS) / 3);
+    assert.equal(during.matches ?? during.hits.length, ROWS / 2);
     const after = await logger.search({ query, output });
     assert.deepEqual([during.hits, during.buckets], [after.hits, after.buckets]);
   });
@@ -182,7 +96,7 @@ test('the histogram of levels is exact while the bucket with the records of outd
   await logger.rebuild();
   assert.ok((await logger.outdated()) > 0);
   const { buckets } = await logger.search({ query: '', output: COUNT });
-  assert.deepEqual({ ...buckets[0].counts }, { info: (2 * ROWS) / 3, error: ROWS / 3 });
+  assert.deepEqual({ ...buckets[0].counts }, { info: ROWS / 2, error: ROWS / 6, fatal: ROWS / 6 });
 });
 
 for (const [name, change] of Object.entries({
@@ -296,14 +210,14 @@ for (const name of Object.keys(versions))
   test(`leaders of ${name} and of this version take turns, and write each object once`, async (t) => {
     clockOf(t);
     const topic = topicOf();
-    using leader = await archived(topic);
+    using leader = await archived(topic, name);
     await leader.start();
     await leader.lead();
     const { mock } = t.mock.method(leader.archive, 'writeArchive');
     for (const next of [name, undefined, name, undefined]) {
       await leader.start(next);
       await leader.lead();
-      assert.deepEqual(await leader.check(), []);
+      assert.deepEqual(await leader.check(), readingIn(next));
     }
     assert.deepEqual(
       mock.calls.filter(({ arguments: [, , bytes] }) => bytes !== null),

@@ -10,6 +10,7 @@ import { queryOf } from '../../src/search/filter/query.ts';
 import { BlockWriter } from '../../src/search/indexer/block-writer.ts';
 import { Records } from '../../src/search/records/records.ts';
 import { FAILING_LINES } from '../support/failing-lines.ts';
+import { FAILURES_WITH_VALUES, MEASUREMENT_LINES, WORKER_LINES } from '../support/level-lines.ts';
 import { release } from '../support/releases.ts';
 import { indexed } from '../support/search-block.ts';
 import {
@@ -22,9 +23,21 @@ import {
   sizes,
 } from '../support/search-model.ts';
 
-const MODULES = ['indexer/block-writer', 'records/records', 'blocks/block', 'filter/query', 'fields/parse'];
+const MODULES = [
+  'indexer/block-writer',
+  'records/records',
+  'blocks/block',
+  'filter/query',
+  'fields/parse',
+  'fields/entry',
+  'summaries/coded',
+];
 const releases = {};
-for (const [name, commit] of Object.entries({ '0.8.0': '42ef1807', '0.9.0': 'ad96d2f7' })) {
+for (const [name, commit] of Object.entries({
+  '0.8.0': '42ef1807',
+  '0.9.0': 'ad96d2f7',
+  '0.10.0': 'ba114533',
+})) {
   const released = await release(commit);
   releases[name] = {};
   for (const path of MODULES) Object.assign(releases[name], await released.import(`search/${path}.ts`));
@@ -46,6 +59,18 @@ function checkAfterRollback(former, path, lines, queries): void {
     const mask = spread(filterBlock({ block, isOver: () => false }), lines.length);
     for (const [row, entry] of entries.entries())
       assert.ok([matches(entry) ? YES : NO, UNSURE].includes(mask[row]), `${text} on ${lines[row]}`);
+  }
+  for (const field of ['level', 'service', 'v', 'city']) {
+    const { codes, values } = former.codedOf(block, field);
+    for (const [row, entry] of entries.entries()) {
+      const value = values[codes?.[row] ?? 0];
+      if (value === undefined) continue;
+      assert.deepEqual(
+        value === null ? [] : [value],
+        former.readerOf(field)(entry),
+        `${field} of ${lines[row]}`,
+      );
+    }
   }
 }
 
@@ -88,6 +113,41 @@ for (const [name, former, versions] of cases)
       ),
       RUNS,
     ));
+
+/** 0.10.0 reads each of these differently. */
+const CHANGED_LINES = [
+  'PositionError: 0.3 m',
+  'NOTICE: PHP message: PHP Fatal error:  no price',
+  'INFO stored Order { id=7, city=oslo }',
+  'INFO [tenant=acme, city=oslo - GET /cart] served',
+  `config ${Array.from({ length: 300 }, (_, at) => `f${at}=1`).join(', ')}, city=oslo, done`,
+];
+const CHANGED_QUERIES = [
+  'level:error',
+  'error',
+  'NOT level:*',
+  'fatal',
+  'level:info',
+  'city:=oslo',
+  'city:*',
+];
+
+// Each line has a block to itself, since another line could supply a word that the block must have.
+for (const [name, former, versions] of cases.filter(([one]) => one.includes('0.10.0')))
+  test(`both versions agree on the lines that they read differently, in a block that ${name}`, async () => {
+    for (const changed of CHANGED_LINES)
+      for (const others of [
+        ['plain', 'plain'],
+        ['{"n":1}', '{"n":2}'],
+        ['KeyError: 3', 'paid service=cart, v=1,'],
+      ]) {
+        const lines = [changed, ...others];
+        using one = await indexed(inputsOf(lines), { ...versions, joinedRows: 1 });
+        for (const text of CHANGED_QUERIES) one.check(queryOf(text), text);
+        for (const field of ['level', 'city']) one.checkField(field);
+        checkAfterRollback(former, one.block.head.path, lines, CHANGED_QUERIES);
+      }
+  });
 
 test('in a block of 0.8.0, only the lines with JSON and the name of the field are read', async () => {
   const lines = [
@@ -148,6 +208,22 @@ test('a block of 0.9.0 gives the level of each failure, except behind the name o
   assert.deepEqual(unknown, ['web-1  | KeyError', 'com.amazonaws.services.s3.model.AmazonS3Exception']);
 });
 
+const LEVEL_LINES = [...FAILURES_WITH_VALUES, ...MEASUREMENT_LINES, ...Object.keys(WORKER_LINES)];
+
+test('a block of 0.10.0 gives no wrong level where placeholders hide a value, and knows the errors of PHP', async () => {
+  for (const line of LEVEL_LINES) {
+    const paid = Array.from({ length: 40 }, (_, n) => `paid order ${4711 * n} of worker${n} in time`);
+    using one = await indexed(inputsOf([line, ...paid]), {
+      writtenBy: releases['0.10.0'],
+      budgetBytesMin: 16_000,
+    });
+    assert.ok(one.block.columnsOf('message')[0].layout.hasPlaceholders);
+    for (const text of [...LEVEL_QUERIES, 'fatal']) one.check(queryOf(text), text);
+    const unknown = one.checkField('level');
+    if (line.includes('PHP Fatal')) assert.equal(unknown, 0, line);
+  }
+});
+
 test('a block of 0.9.0 gives no wrong level to a failure that is changed at random', () => {
   const inserted = fc.constantFrom(...'7x é語\ufffd:.\n"=', '', '', 'DEBUG ', '\u001b[?25l', 'Error');
   const wrappers = [
@@ -156,7 +232,12 @@ test('a block of 0.9.0 gives no wrong level to a failure that is changed at rand
     (log) => `a="\\"" msg=${JSON.stringify(log)}`,
   ];
   const changed = fc
-    .tuple(fc.constantFrom(...FAILING_LINES), fc.nat(50), inserted, fc.constantFrom(wrappers[0], ...wrappers))
+    .tuple(
+      fc.constantFrom(...FAILING_LINES, ...LEVEL_LINES),
+      fc.nat(50),
+      inserted,
+      fc.constantFrom(wrappers[0], ...wrappers),
+    )
     .map(([text, at, more, wrap]) => wrap(text.slice(0, at) + more + text.slice(at)));
   return fc.assert(
     fc.asyncProperty(

@@ -4,6 +4,7 @@ import { mutantsOf, unit } from './faults.ts';
 const ARCHIVER = 'src/search/indexer/archiver.ts';
 const OUTDATED = 'src/search/blocks/outdated.ts';
 const LEVELS = 'src/search/blocks/outdated-levels.ts';
+const FORMER = 'src/search/indexer/former-keys.ts';
 const versions = { tests: ['test/compat/revisions.test.ts'] };
 const rebuild = { tests: ['test/compat/rebuild.test.ts'] };
 
@@ -35,7 +36,34 @@ export const REVISION_MUTANTS = mutantsOf({
   'an outdated block gives a level to a line of logfmt': [LEVELS, 'isPlain[row] === 1', 'true', versions],
   'an outdated block misses a level behind an escape sequence': [
     LEVELS,
-    'hasPlaceholders && mayHideLevel(former, message)',
+    'if (mayHideLevel(former, message))',
+    'if (false)',
+    versions,
+  ],
+  'an outdated block takes a measurement for an error': [
+    LEVELS,
+    'mayHideMeasurement(message)',
+    'false',
+    versions,
+  ],
+  "an outdated block misses a worker's level": [LEVELS, 'WORKER_WORDS.some(isInBlock)', 'false', versions],
+  "an outdated block misses a worker's level after its time": [
+    LEVELS,
+    '!PHP_ERROR.test(inner)',
+    'false',
+    versions,
+  ],
+  'after a rollback, a block lacks the word of a level': [
+    FORMER,
+    "addText('error'",
+    "addText('other'",
+    versions,
+  ],
+  'after a rollback, no pair is corrected': [FORMER, 'corrected: [corrected], ', '', versions],
+  'after a rollback, no level is corrected': [FORMER, ', revised: [revised]', '', versions],
+  'a join drops what a rollback needs': [
+    'src/search/indexer/fields-writer.ts',
+    'block.contents.corrected !== undefined',
     'false',
     versions,
   ],
@@ -69,7 +97,18 @@ export const REVISION_MUTANTS = mutantsOf({
     'const beforeBytes',
     rebuild,
   ],
-  'an earlier leader deletes the rebuilt objects': ['src/search/blocks/archive.ts', '`0$', '`$', rebuild],
+  'an earlier leader deletes the rebuilt objects': [
+    'src/search/blocks/archive.ts',
+    'repeat(revision - 1)',
+    'repeat(0)',
+    rebuild,
+  ],
+  'a leader of 0.10.0 deletes the rebuilt objects': [
+    'src/search/blocks/archive.ts',
+    'repeat(revision - 1)',
+    'repeat(1)',
+    rebuild,
+  ],
   'a replaced object is deleted while followers use it': [ARCHIVER, 'deletionMs <= nowMs', 'true', rebuild],
   'a replaced object outlasts an erasure': [
     ARCHIVER,

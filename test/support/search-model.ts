@@ -96,6 +96,8 @@ export const correctedLine = fc.oneof(
         'cart-1  | 12:00:01 psql: error: ',
         '\u001b[?25lWARN ',
         '\u001b=FATAL critical ',
+        'ReadError: ',
+        'NOTICE: PHP message: PHP Fatal error: ',
       ),
       word,
       fc.constantFrom('', '):'),

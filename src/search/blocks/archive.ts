@@ -36,13 +36,14 @@ const PAGE_BYTES = 4096;
 const FIRST_LISTING_MS = 5000;
 
 /**
- * `name` is that of the partition's index on the volume. Versions before 0.10.0 ignore the revision after the head. Of two objects with the
- * same offsets, they keep the one that is listed first, and a leading zero makes that the one with a revision.
+ * `name` is that of the partition's index on the volume. An earlier version does not tell later revisions apart. Of two objects with the
+ * same offsets, it keeps the one that is listed first, and leading zeros make that the one with the later revision.
  */
 export function keyOf(name: string, head: Head, revision = PARSER_REVISION): string {
   const rounded = { ...head, fill: 1, storedBytes: Math.ceil(head.storedBytes) };
   const numbers = HEAD.map((field) => rounded[field]).join('_');
-  return `${VERSIONS}/${name}/${revision === 0 ? numbers : `0${numbers}_${revision}`}`;
+  if (revision === 0) return `${VERSIONS}/${name}/${numbers}`;
+  return `${VERSIONS}/${name}/${'0'.repeat(revision - 1)}${numbers}_${revision}`;
 }
 
 const numbersIn = (key: string): string[] => key.slice(key.lastIndexOf('/') + 1).split('_');

@@ -8,7 +8,7 @@
 //   head            the numbers of HEAD                   choosing blocks                   HEAD_BYTES
 //   stamp           the parser's revision                 finding outdated blocks           17 bytes
 //   columns         for each: pages, kept numbers, codes  terms on fields, groups           about 1/16 of a full block's records
-//                   those of embedded and corrected fields come last                        1/32 more for each
+//                   those of embedded and corrected fields come last                        1/32 and 1/16 more
 //   sources         their fields, and each row's source   namespaces, pods, labels          about 4 Mi characters, 2 bytes a row
 //   line sizes      the bytes of each line                LogQL's bytes_over_time           2 bytes a row
 //   trigrams        two sets, of the hidden words         substrings, expressions           37³ bits each
@@ -32,7 +32,7 @@ import { Column, DictionaryPage } from './column.ts';
 import { type ColumnLayout, MISSING, type PageLayout, SOURCE_BASE, type SourcesLayout } from './layout.ts';
 import { standInsOf } from './outdated.ts';
 import { DERIVED_LEVELS, LEVEL_NAMES } from './outdated-levels.ts';
-import { FIXES, type Fix, REVISIONS, revisionAt } from './revision.ts';
+import { FIX_KEYS, FIXES, type Fix, REVISIONS, revisionAt } from './revision.ts';
 import { CRC_BYTES, type Section, SectionReader, sealed } from './sections.ts';
 import type { SummaryLayout } from './summary-layout.ts';
 import { readTimes, type TimedPart, type TimesLayout } from './times.ts';
@@ -112,6 +112,9 @@ export interface Contents {
   readonly hasAnchors?: boolean;
   /** The columns that each fix of the parser adds. Missing in a block of an earlier revision. */
   readonly embedded?: readonly ColumnLayout[];
+  readonly corrected3?: readonly ColumnLayout[];
+  readonly revised3?: readonly ColumnLayout[];
+  /** Only 0.10.0 reads these columns. Missing in a block of revision 3 that has no text lines. */
   readonly corrected?: readonly ColumnLayout[];
   readonly revised?: readonly ColumnLayout[];
 }
@@ -133,7 +136,8 @@ export function encodeContents(contents: Contents): Buffer {
 }
 
 /** The columns of all fixes. */
-export const addedIn = (contents: Contents): ColumnLayout[] => FIXES.flatMap((fix) => contents[fix] ?? []);
+export const addedIn = (contents: Contents): ColumnLayout[] =>
+  FIXES.flatMap((fix) => contents[FIX_KEYS[fix]] ?? []);
 
 /** To replace the keys in the text would take half as long as to parse it. */
 function decodeContents(bytes: Buffer): Contents {
@@ -195,6 +199,9 @@ export function hashOfName(name: string): number {
   for (let at = 0; at < name.length; at += 1) hash = hashStep(hash, name.charCodeAt(at));
   return hash;
 }
+
+/** The same for the corrected fields that got no column, and for the parents of their names. */
+export const hashOfCorrected = (name: string): number => hashOfName(`\0${name}`);
 
 const LEVEL_HASHES = LEVELS.flatMap(wordsOf).map(({ hash }) => hash);
 
@@ -304,8 +311,13 @@ export class OpenBlock implements Disposable {
   /** The columns of a fix. They are not among `columns`, since they repeat parts of the messages. */
   addedColumns(fix: Fix): readonly Column[] {
     this.#added[fix] ??=
-      this.revision < REVISIONS[fix] ? [] : this.#columnsFor(this.contents[fix] ?? [], fix);
+      this.revision < REVISIONS[fix] ? [] : this.#columnsFor(this.contents[FIX_KEYS[fix]] ?? [], fix);
     return this.#added[fix];
+  }
+
+  /** Whether a corrected field of this name, or one within it, may have got no column. */
+  mayLackCorrected(field: string): boolean {
+    return this.locationsOf(hashOfCorrected(field)).parts?.length !== 0;
   }
 
   /** The columns with the values that `readerOf` gives for this field. */

@@ -7,22 +7,36 @@ import {
   HIDDEN_CLASS_ENDS,
   mayBeFailure,
   mayHideClass,
+  mayHideMeasurement,
 } from '../fields/failures.ts';
-import { mayHideLevel, revisedLevelOf } from '../fields/revised.ts';
-import { wordsOf } from '../words.ts';
+import { WORKER_PHRASES, WORKER_SIGNS, workerLineIn } from '../fields/php-fpm.ts';
+import { mayHideLevel, mayWrapLevel, revisedLevelOf } from '../fields/revised.ts';
+import { type Word, wordsOf } from '../words.ts';
 import { type Column, DictionaryPage } from './column.ts';
 import { type ColumnLayout, END, FIRST_ENTRY, MISSING, OVERFLOW, PLACEHOLDERS } from './layout.ts';
 import { hasWords, type Indexed, narrow, recognizedIn, textRowsOf } from './signs.ts';
 import { mayPlaceholderHide } from './trigrams.ts';
 import { ANY_PAGE } from './word-table.ts';
 
-const SIGNS = new RegExp(`${FAILURE_SIGNS.source}|\u001b|${String.fromCharCode(PLACEHOLDERS.name)}: `);
+const SIGNS = new RegExp(
+  [FAILURE_SIGNS.source, '\u001b', `${String.fromCharCode(PLACEHOLDERS.name)}: `, ...WORKER_SIGNS].join('|'),
+);
+/** The format of PHP's own errors, in which no digit comes before the level. */
+const PHP_ERROR = /^PHP (?:Fatal|Parse|Warning|Notice|Deprecated)(?: error)?:/;
+
+/** Whether the level depends on words that placeholders have replaced. */
+function needsDigits(former: Level | null, message: string): boolean {
+  // A placeholder takes the end of an escape sequence together with the next word.
+  if (mayHideLevel(former, message)) return true;
+  const inner = mayWrapLevel(former) ? workerLineIn(message) : null;
+  if (inner !== null) return inner.includes('\ufffd') && !PHP_ERROR.test(inner);
+  return mayBeFailure(former) && mayHideMeasurement(message);
+}
 
 /** The code of the revised level, MISSING if the former one stays, and OVERFLOW if placeholders hide the answer. */
 function codeOf(block: Indexed, former: Level | null, message: string): number {
   const hasPlaceholders = message.includes('\ufffd');
-  // A placeholder takes the end of an escape sequence together with the next word.
-  if (hasPlaceholders && mayHideLevel(former, message)) return OVERFLOW;
+  if (hasPlaceholders && needsDigits(former, message)) return OVERFLOW;
   const level = revisedLevelOf(former, message);
   if (level !== null) return level === former ? MISSING : FIRST_ENTRY + LEVELS.indexOf(level);
   const isHidden = (end: string): boolean => mayPlaceholderHide(block.trigrams('placeholderTrigrams'), end);
@@ -30,9 +44,13 @@ function codeOf(block: Indexed, former: Level | null, message: string): number {
 }
 
 const CRASH_WORDS = CRASH_PHRASES.map(wordsOf);
+const WORKER_WORDS = WORKER_PHRASES.map(wordsOf);
 
-const mayChange = (block: Indexed, level: string | null): boolean =>
-  level === 'warn' ? CRASH_WORDS.some((words) => hasWords(block, words)) : mayBeFailure(level);
+function mayChange(block: Indexed, level: string | null): boolean {
+  const isInBlock = (words: readonly Word[]): boolean => hasWords(block, words);
+  const mayFail = level === 'warn' ? CRASH_WORDS.some(isInBlock) : mayBeFailure(level);
+  return mayFail || (mayWrapLevel(level) && WORKER_WORDS.some(isInBlock));
+}
 
 /** By code, the messages of the rows of `among` that have SIGNS. The others, such as those of info lines, are most of the dictionary. */
 function suspectsIn(block: Indexed, column: Column, among: Uint8Array): Map<number, string> {

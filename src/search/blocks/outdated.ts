@@ -64,8 +64,10 @@ function unsureServicesIn(block: Indexed): Uint16Array | null {
 const CHANGES: Record<Fix, (block: Indexed, field: string, rest?: Column) => Uint16Array | null> = {
   embedded: (block, field, rest) =>
     unsureMessagesIn(block, signsOfName(field, String.raw`"\s*:`, OBJECT_IN_PAGE, OBJECT_AFTER_BLANK), rest),
-  corrected: (block, field, rest) =>
-    unsureMessagesIn(block, signsOfName(field, PUNCTUATED_PAIR.source, /=/g, PUNCTUATED_PAIR), rest),
+  corrected(block, field, rest) {
+    if (rest !== undefined && field !== ANY_FIELD && !block.mayLackCorrected(field)) return null;
+    return unsureMessagesIn(block, signsOfName(field, PUNCTUATED_PAIR.source, /=/g, PUNCTUATED_PAIR), rest);
+  },
   revised: (block, field) => (field === 'level' ? revisedLevelsIn(block) : unsureServicesIn(block)),
 };
 

@@ -2,13 +2,16 @@
 // exact, and indexer/rebuilder.ts replaces it.
 //
 // A fix of the parser never changes a block's existing columns or words. It adds columns under a new key of `Contents`, which earlier
-// versions ignore. So each version finds what its own parser gives in every block, and a rollback rebuilds nothing.
+// versions ignore. So each version finds what its own parser gives in every block, and a rollback rebuilds nothing. A fix that changes
+// gets a new key, and its former key tells earlier versions that the columns are missing: see indexer/former-keys.ts.
 import { sealed } from './sections.ts';
 
-/** The revision that each fix came with. */
-export const REVISIONS = { embedded: 1, corrected: 2, revised: 2 } as const;
-/** Also the key of its columns in `Contents`, and their role. */
+/** The revision that last changed each fix. */
+export const REVISIONS = { embedded: 1, corrected: 3, revised: 3 } as const;
+/** Also the role of its columns. */
 export type Fix = keyof typeof REVISIONS;
+/** The key of each fix's columns in `Contents`. */
+export const FIX_KEYS = { embedded: 'embedded', corrected: 'corrected3', revised: 'revised3' } as const;
 export const FIXES = Object.keys(REVISIONS) as Fix[];
 export const PARSER_REVISION: number = Math.max(...Object.values(REVISIONS));
 

@@ -13,6 +13,7 @@ export interface Indexed extends Pages {
   readonly columns: readonly Column[];
   addedColumns(fix: Fix): readonly Column[];
   columnsOf(field: string): Column[];
+  mayLackCorrected(field: string): boolean;
   locationsOf(hash: number): Locations;
   trigrams(of: 'placeholderTrigrams'): Uint8Array;
 }

@@ -39,7 +39,7 @@ export interface Entry extends Fields {
   readonly textLines: string[];
   /** The same for JSON, of which the index has only the values. */
   readonly jsonLines: string[];
-  /** The named groups of the query that has tested it, without those that it has as fields: see filter/named-groups.ts. */
+  /** The named groups of the query that has tested it, without those that its fields hide: see filter/named-groups.ts. */
   captured?: ReadonlyMap<string, string>;
 }
 
@@ -143,7 +143,8 @@ export function visibleFieldsOf(entry: Entry): VisibleField[] {
   const own = entry.names.map((name, field): VisibleField => [name, shownAt(entry, field), field]);
   const visible = corrected.names.length === 0 ? own : withCorrected(own, corrected);
   for (const [name, value] of visibleEmbeddedOf(entry)) visible.push([name, value, -1]);
-  return visible;
+  const { captured } = entry;
+  return captured?.size ? visible.filter(([name]) => !captured.has(name)) : visible;
 }
 
 /** The embedded fields that a query sees. */
@@ -162,6 +163,19 @@ export function readerOf(field: string): (entry: Entry) => readonly string[] {
     const captured = entry.captured?.get(field);
     return captured === undefined ? read(entry) : [captured];
   };
+}
+
+/**
+ * Returns a function that says whether a field hides a named group of this name. A pair that only pairs.ts finds does not: queries from
+ * before it was a field read it with a group of its own name.
+ */
+export function hidesGroupOf(field: string): (entry: Entry) => boolean {
+  const readOwn = ownReaderOf(field);
+  const isEmbeddable = mayBeEmbedded(field);
+  return (entry) =>
+    entry.captured?.has(field) === true ||
+    readOwn(entry).length > 0 ||
+    (isEmbeddable && embeddedOf(entry).names.includes(field));
 }
 
 function storedReaderOf(field: string): (entry: Entry) => readonly string[] {

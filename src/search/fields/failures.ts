@@ -5,6 +5,7 @@
 import type { Level } from '../../contract/search.ts';
 import { isLetterAt } from '../words.ts';
 import { levelInText } from './levels.ts';
+import { indexedValueOf, isMeasurement } from './measurements.ts';
 
 const { raw } = String;
 const anyOf = (patterns: Record<string, string>): string => `(?:${Object.values(patterns).join('|')})`;
@@ -17,7 +18,7 @@ const NAME = raw`\w${N}`;
 const LINE_CHARS_MAX = 8192;
 
 /** What may come before the failure. */
-const HEAD = `${anyOf({
+export const HEAD = `${anyOf({
   'a part of a time, or an id': `${N}[${N}:./,+-]{0,24} (?:- )?`,
   "a tag, such as Rails' request id": raw`\[[^\]]{0,128}\] {1,2}`,
   'the prefix of docker compose': raw`[${NAME}.-]{1,128} {1,64}\| `,
@@ -31,7 +32,9 @@ const SHELL = raw`(?:${PROGRAM}: (?:line )?${N}|(?:/bin/)?(?:ba|da)?sh)`;
 /** As in `sync: error: none` and `MeanSquaredError: 0.02`. */
 const NO_FAILURE = raw`(?! *(?:(?i:true|false|null|none|nil)|<nil>|<none>|""|''|[{[-]|${N}\.${N}(?:-${N})?)?,?$)`;
 /** The name of a setting or of a status, such as `ThrowOnError` or `LastError`. */
-const NO_CLASS = raw`(?!(?:No|Last|Has|Is|Ignore|Total|(?:[A-Z]\w{0,63})?On)(?:Error|Exception)\b)`;
+const SETTING = raw`(?:No|Last|Has|Is|Ignore|Total|(?:[A-Z]\w{0,63})?On)(?:Error|Exception)`;
+const STATISTIC = raw`\w{0,63}(?:Squared|Mean(?:Square|Absolute|AbsolutePercentage|SquaredLog|SquaredLogarithmic)?|Average)Error`;
+const NO_CLASS = raw`(?!(?:${SETTING}|${STATISTIC})\b)`;
 /** As in `bash: warning: setlocale: …: No such file or directory`. */
 const NO_WARNING = raw`(?!(?:[^\s:]{1,256}(?::${N}){0,2}: ){0,2}(?i:warning|warn|notice|note|info|debug): )`;
 const CLASS_ENDS = ['Error', 'Exception', 'Rejection'];
@@ -145,15 +148,26 @@ const IS_HIDDEN_CLASS = matcherOf([{ pattern: `${PACKAGE}${N}: `, sign: '' }]);
 const CLASS_WITH_DIGIT = new RegExp(raw`\d[A-Za-z]{0,127}${CLASS_END}: `);
 export const HIDDEN_CLASS_ENDS = CLASS_ENDS.map((end) => end.toLowerCase());
 
+/** The runtime raises these with a bare key, index or code as the message, as in `KeyError: 0`. */
+const BUILT_IN = '(?:Key|Index|Lookup|Value|Type|Assertion|Attribute|Runtime|Range|Argument|OS|IO)Error';
+const LABEL_END = `(?:${CLASS_END}|${OTHER_CLASS_END})`;
+const AFTER_LABEL = raw`(?:: +| - | \((?:[\w ${N}]{1,32}\): +)?)`;
+/** A name and then a value, where an exception has its message. A placeholder may be a number or a word, so measurements.ts decides. */
+const MAY_BE_MEASUREMENT = new RegExp(
+  raw`^${HEAD}(?:[^\s:]{1,256}: ){0,2}?(?<!(?:Caused by|${LABEL_END}): )(?:[${NAME}]{1,64}\.){0,8}` +
+    raw`(?!${BUILT_IN}:)(?:\w{0,127}${LABEL_END}|${N})${AFTER_LABEL}${indexedValueOf(N)}`,
+);
+const LABELLED = new RegExp(raw`([\w.]{0,256}${LABEL_END})${AFTER_LABEL}(.*)`);
+
 /** Redis begins its report with empty lines. */
 const FIRST_LINE = new RegExp(raw`^\n{0,2}([^\r\n]{0,${LINE_CHARS_MAX}})`);
 
-function firstLineOf(message: string): string {
+export function firstLineOf(message: string): string {
   const isWhole = message.length <= LINE_CHARS_MAX && !message.includes('\n') && !message.includes('\r');
   return isWhole ? message : (FIRST_LINE.exec(message)?.[1] ?? '');
 }
 
-function withPlaceholders(line: string): string {
+export function withPlaceholders(line: string): string {
   let text = '';
   let end = 0;
   for (const { index } of line.matchAll(/\d+/g)) {
@@ -169,6 +183,17 @@ function withPlaceholders(line: string): string {
 
 /** Whether this message of the index may be a failure, if its placeholder ends with one of HIDDEN_CLASS_ENDS. */
 export const mayHideClass = (message: string): boolean => IS_HIDDEN_CLASS.test(firstLineOf(message));
+
+/** Whether only the digits of this message tell a failure from a measurement. The index may have replaced them. */
+export function mayHideMeasurement(message: string): boolean {
+  const line = withPlaceholders(firstLineOf(message));
+  return MAY_BE_MEASUREMENT.test(line) && IS_FAILURE.test(line);
+}
+
+function namesMeasurement(written: string, line: string): boolean {
+  const [, label, value] = (MAY_BE_MEASUREMENT.test(line) && LABELLED.exec(written)) || [];
+  return label !== undefined && isMeasurement(label, value as string);
+}
 
 /** The level is only a word in the exception's message, as in `ImproperlyConfigured: Requested setting DEBUG`. */
 function isQuotedLevel(level: Level, line: string): boolean {
@@ -188,6 +213,8 @@ export function isFailure(level: Level | null, message: string): boolean {
   const written = firstLineOf(message);
   if (!signs.test(written)) return false;
   const line = withPlaceholders(written);
-  if (level !== null) return level === 'warn' ? IS_CRASH.test(line) : isQuotedLevel(level, line);
+  if (level === 'warn') return IS_CRASH.test(line);
+  if (namesMeasurement(written, line)) return false;
+  if (level !== null) return isQuotedLevel(level, line);
   return IS_FAILURE.test(line) || (IS_HIDDEN_CLASS.test(line) && CLASS_WITH_DIGIT.test(written));
 }

@@ -5,7 +5,7 @@
 // corrected value is a word of the message. The index relies on that: see blocks/outdated.ts.
 
 import { withWordsKept } from './embedded.ts';
-import { closingQuote, unquoted } from './json.ts';
+import { closingQuote, FIELDS_MAX, unquoted } from './json.ts';
 
 export interface Pair {
   readonly name: string;
@@ -24,10 +24,11 @@ const PUNCTUATED_HERE = new RegExp(PUNCTUATED_PAIR, 'y');
 
 /** Each value is scanned by itself, also within another. */
 const VALUE_CHARS_MAX = 512;
-const PAIRS_MAX = 256;
 const KEY_CHARS_MAX = 128;
 const QUANTITY = /^-?[\d.]+(?:[a-zµ%]{1,3}|[KMGT]i?B?)?$/;
 const WORD = /\S*/y;
+/** What ends a list of pairs in the prefix of a line, as in `[tenant=acme, city=oslo - GET /cart]`. */
+const AFTER_LIST = /[ \t](?:[-|/:>=~*#@–—→]+[ \t]|[#(]|(?:GET|HEAD|POST|PUT|PATCH|DELETE|OPTIONS) \/)/;
 
 const [SPACE, QUOTE, APOSTROPHE, EQUALS] = [0x20, 0x22, 0x27, 0x3d];
 const ASCII = 0x80;
@@ -62,15 +63,20 @@ interface Brackets {
   depth: number;
   /** They have an earlier pair, as the members of an object do. */
   hasPair: boolean;
+  /** Some of them are braces or follow a name, as in `Order(`. Others may be the prefix of the line, or a remark. */
+  isNamed: boolean;
 }
 
 /** Moves on over the characters [from, to). */
 function advance(brackets: Brackets, line: string, from: number, to: number): void {
   for (let at = from; at < to; at += 1) {
     const kind = lookUp(KINDS, line.charCodeAt(at));
-    if (kind === OPENS) brackets.depth += 1;
-    else if (kind === CLOSES && brackets.depth > 0) {
+    if (kind === OPENS) {
+      brackets.depth += 1;
+      brackets.isNamed ||= line[at] === '{' || lookUp(IN_KEY, codeAt(line, at - 1)) === BEGINS_KEY;
+    } else if (kind === CLOSES && brackets.depth > 0) {
       brackets.depth -= 1;
+      brackets.isNamed &&= brackets.depth > 0;
       brackets.hasPair &&= brackets.depth > 0;
     }
   }
@@ -87,6 +93,8 @@ function endsWord(line: string, from: number): boolean {
 function valueEnd(line: string, from: number, isEnclosed: boolean, inObject: boolean): number {
   const to = Math.min(line.length, from + VALUE_CHARS_MAX);
   let space = -1;
+  /** The first space outside of brackets. */
+  let wordEnd = -1;
   let hasQuote = false;
   let depth = 0;
   for (let at = from; at < to; at += 1) {
@@ -107,7 +115,10 @@ function valueEnd(line: string, from: number, isEnclosed: boolean, inObject: boo
     if (depth > 0) continue;
     // A number stays one in `(tries=3, took=5 ms)` and in `(tries=3, took=5ms in all)`.
     const isNumber = isFirst && QUANTITY.test(line.slice(from, at));
-    if (!inObject || isNumber || line[at - 1] === ':' || isKeyAt(line, at + 1)) return at;
+    if (!inObject || isNumber || line[at - 1] === ':') return at;
+    if (wordEnd < 0) wordEnd = at;
+    // A comma would end a member. So the other words were a sentence, as in `(id=7, city=oslo moved to=rome)`.
+    if (isKeyAt(line, at + 1)) return wordEnd;
   }
   if (depth === 0 && to === line.length && !inObject) return to;
   // A bracket is never closed, so the first word is the value.
@@ -131,12 +142,21 @@ function closingApostrophe(line: string, open: number): number {
   return -1;
 }
 
+const isPairAfter = (line: string, end: number): boolean =>
+  kindAt(line, end) === SEPARATES && isKeyAt(line, end + (isBlankAt(line, end + 1) ? 2 : 1));
+
+/** A value with brackets of its own stays whole, as `[a - b]` does. */
+function withoutRemark(value: string): string {
+  const end = value.search(AFTER_LIST);
+  return end > 0 && !/[([{]/.test(value.slice(0, end)) ? value.slice(0, end) : value;
+}
+
 /** Null if there is no pair after all, as in `(a=>1)` or in the padding of Base64. `sign` is the position of the equals sign. */
 function unquotedValueAt(
   line: string,
   start: number,
   sign: number,
-  { depth, hasPair }: Brackets,
+  { depth, hasPair, isNamed }: Brackets,
 ): string | null {
   const from = sign + 1;
   const isSpaced = isBlankAt(line, start - 1);
@@ -148,7 +168,11 @@ function unquotedValueAt(
       : line.slice(from, from + VALUE_CHARS_MAX).includes(', '));
   const end = valueEnd(line, from, depth > 0, inObject);
   if (!isSpaced && (end <= from || '=>~'.includes(line[from] as string))) return null;
-  return end < 0 ? null : line.slice(from, withoutStop(line, from, end));
+  if (end < 0) return null;
+  const value = line.slice(from, withoutStop(line, from, end));
+  if (!inObject) return value;
+  const isMember = isNamed || isPairAfter(line, end);
+  return (isMember ? value : withoutRemark(value)).trimEnd();
 }
 
 function isPunctuated(line: string, start: number, sign: number): boolean {
@@ -166,10 +190,10 @@ function wordAt(line: string, from: number): string {
 /** The pairs of one line that logfmt.ts misreads or misses, in their order. An object's value is the whole object, and its members are pairs too. */
 export function pairsIn(line: string): Pair[] {
   const pairs: Pair[] = [];
-  const brackets = { depth: 0, hasPair: false };
+  const brackets = { depth: 0, hasPair: false, isNamed: false };
   let at = 0;
   let keys = 0;
-  for (let sign = line.indexOf('='); sign >= 0 && keys < PAIRS_MAX; sign = line.indexOf('=', at)) {
+  for (let sign = line.indexOf('='); sign >= 0 && keys < FIELDS_MAX; sign = line.indexOf('=', at)) {
     let start = sign;
     while (start > at && lookUp(IN_KEY, line.charCodeAt(start - 1)) !== 0) start -= 1;
     advance(brackets, line, at, start);

@@ -4,7 +4,7 @@
 import type { SearchHint } from '../../contract/search.ts';
 import { LoggerError } from '../../errors.ts';
 import { Expression } from '../expression.ts';
-import { type Entry, readerOf } from '../fields/entry.ts';
+import { type Entry, hidesGroupOf, readerOf } from '../fields/entry.ts';
 import type { Output, SearchRequest } from '../protocol/types.ts';
 import { type Syntax, wantedTermsOf } from '../query/syntax.ts';
 import { limited } from './pace.ts';
@@ -29,11 +29,17 @@ export interface QueryWithGroups extends Query {
 
 type Reader = (entry: Entry) => readonly string[];
 
+interface Group {
+  readonly name: string;
+  readonly number: number;
+  readonly isHidden: (entry: Entry) => boolean;
+}
+
 interface Extractor {
   readonly expression: Expression;
   /** The first of these that matches gives the fields. */
   readonly textsOf: Reader;
-  readonly groups: readonly { readonly name: string; readonly number: number; readonly read: Reader }[];
+  readonly groups: readonly Group[];
 }
 
 /** What an expression without a field searches: the message, the line's other values, its wrapping's, and the line as it was written. */
@@ -55,7 +61,14 @@ function extractorsOf(syntax: Syntax): { extractors: Extractor[]; ignored: strin
     const expression = new Expression(term.source);
     // A level must be one of the known ones.
     const all = Object.entries(expression.program.namedGroups()).filter(([name]) => name !== 'level');
-    const groups = all.slice(0, left).map(([name, number]) => ({ name, number, read: readerOf(name) }));
+    const groups = all
+      .slice(0, left)
+      // The term must go on seeing the field that it searches.
+      .map(([name, number]) => ({
+        name,
+        number,
+        isHidden: name === term.field ? () => true : hidesGroupOf(name),
+      }));
     ignored.push(...all.slice(left).map(([name]) => name));
     left -= groups.length;
     const textsOf = term.field === null ? searchedTextsOf : readerOf(term.field);
@@ -85,7 +98,7 @@ function capturerOf(extractors: readonly Extractor[]): (entry: Entry) => Entry {
     // Now, so that readers see the groups of the earlier expressions.
     entry.captured = captured;
     for (const { expression, textsOf, groups } of extractors) {
-      const missing = groups.filter(({ read }) => read(entry).length === 0);
+      const missing = groups.filter(({ isHidden }) => !isHidden(entry));
       const text = missing.length === 0 ? undefined : textsOf(entry).find((one) => expression.test(one));
       if (text === undefined) continue;
       const matcher = expression.program.matcher(text);
@@ -125,18 +138,22 @@ function testsAny(syntax: Syntax, names: readonly string[]): boolean {
   return syntax.kind !== 'check' && names.includes(syntax.field ?? '');
 }
 
-/** A term on one of these names also tests the captured value. */
+/** A term on one of these names tests the captured value if there is one. The index may know a pair that this value hides. */
 function withCaptured(syntax: Syntax, names: readonly string[], capture: (entry: Entry) => Entry): Syntax {
   if ('operands' in syntax)
     return { ...syntax, operands: syntax.operands.map((operand) => withCaptured(operand, names, capture)) };
   if (syntax.kind === 'not') return { ...syntax, operand: withCaptured(syntax.operand, names, capture) };
   if (syntax.kind === 'check' || !testsAny(syntax, names)) return syntax;
   const { test } = valueTestOf(syntax);
-  const matches = (entry: Entry): boolean => {
-    const value = capture(entry).captured?.get(syntax.field ?? '');
-    return value !== undefined && test(value);
-  };
-  return { kind: 'or', operands: [{ kind: 'check', matches, like: ALL, cost: 0 }, syntax] };
+  const checkOf = (passes: (value: string | undefined) => boolean): Syntax => ({
+    kind: 'check',
+    matches: (entry) => passes(capture(entry).captured?.get(syntax.field ?? '')),
+    like: ALL,
+    cost: 0,
+  });
+  const inCaptured = checkOf((value) => value !== undefined && test(value));
+  const inStored: Syntax = { kind: 'and', operands: [checkOf((value) => value === undefined), syntax] };
+  return { kind: 'or', operands: [inCaptured, inStored] };
 }
 
 /** Adds the groups that the search cannot do without. With `isCounted`, each match has them, also if no term has read them. */

@@ -26,6 +26,7 @@ import type { Records } from '../records/records.ts';
 import { hasLongWord } from '../words.ts';
 import { BlockTerms } from './block-terms.ts';
 import { FieldsWriter } from './fields-writer.ts';
+import { formerKeysOf } from './former-keys.ts';
 import { learnShape, shapeOf } from './shapes.ts';
 import { type Rest, SourceWriter } from './source-writer.ts';
 
@@ -226,6 +227,7 @@ export class BlockWriter {
       this.#sources.baseOf(rows),
       keys,
     );
+    const formerKeys = this.#fields.hasText ? formerKeysOf(terms, sections, this.#sizes) : {};
     const lineBytes = this.#lineBytes.subarray(0, rows);
     const sources = yield* this.#sources.finish(sections, rows, this.#sizes.pageBytes);
     const lineSizes = planesOf(lineBytes, LINE_BYTES_MAX + 1, sections);
@@ -247,8 +249,9 @@ export class BlockWriter {
       summary,
       hasAnchors: true,
       embedded,
-      corrected,
-      revised,
+      corrected3: corrected,
+      revised3: revised,
+      ...formerKeys,
     };
     yield;
     const [contentsAt, contentsStoredBytes, contentsPlainBytes] = sections.add(

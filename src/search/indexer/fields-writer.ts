@@ -1,7 +1,7 @@
 // Sorts the fields of a block's records into columns, and keeps those within their share of the records' size.
 import { remembered } from '../../lib/bounded-cache.ts';
 import type { Steps } from '../../lib/turns.ts';
-import { hashOfName, type OpenBlock } from '../blocks/block.ts';
+import { hashOfCorrected, hashOfName, type OpenBlock } from '../blocks/block.ts';
 import { type Base, CodesWriter } from '../blocks/codes.ts';
 import { formOf, spellingOf } from '../blocks/forms.ts';
 import { type ColumnLayout, type Envelope, OVERFLOW, type Role, type Sizes } from '../blocks/layout.ts';
@@ -50,6 +50,8 @@ function envelopeAt(entry: Entry, field: number, isMessage: boolean): Envelope {
 }
 
 type Group = 'level' | Fix | 'others';
+/** Columns that share a limit. A corrected field is `replacing` if it hides a field that has a column. */
+type Quota = Fix | 'replacing' | 'others';
 
 const isAdded = (role: Role): role is Fix => (FIXES as Role[]).includes(role);
 
@@ -82,13 +84,16 @@ export class FieldsWriter {
   #row = -1;
   /** The latest row with a field that got no column. */
   #restRow = -1;
-  readonly #counts: Record<Fix | 'others', number> = {
+  readonly #counts: Record<Quota, number> = {
     embedded: 0,
     corrected: 0,
     revised: 0,
+    replacing: 0,
     others: 0,
   };
   cells = 0;
+  /** Whether some line is neither JSON nor logfmt. */
+  hasText = false;
   /** See `BlockWriter.follow`. */
   previousColumns: readonly ColumnLayout[] = [];
 
@@ -177,6 +182,7 @@ export class FieldsWriter {
   *addBlock(block: OpenBlock, firstRow: number): Steps<boolean> {
     this.#row = firstRow;
     this.#noteTime(block.contents.timeCharacters);
+    this.hasText ||= block.contents.corrected !== undefined;
     const added = FIXES.flatMap((fix) => block.addedColumns(fix));
     for (const column of [...block.columns.slice(0, block.contents.columns.length), ...added]) {
       const own = this.#columnOf(column.layout.name, column.layout.role);
@@ -194,6 +200,7 @@ export class FieldsWriter {
   #addEntry(entry: Entry, messageField: number, isMessageLost: boolean): void {
     const { names, values, timeField, level, formerLevel, service, formerService, message } = entry;
     this.cells += names.length;
+    this.hasText ||= entry.syntax === null;
     let hasMessage = false;
     for (let field = 0; field < names.length; field += 1) {
       const name = names[field] as string;
@@ -228,12 +235,21 @@ export class FieldsWriter {
   #addFixed(fix: Fix, { names, values }: Fields): void {
     let isComplete = true;
     for (let field = 0; field < names.length; field += 1) {
-      const column = this.#columnOf(names[field] as string, fix);
+      const name = names[field] as string;
+      const column = this.#columnOf(name, fix);
+      if (column === null && fix === 'corrected') this.#noteLacking(name);
       column?.addText(values[field] as string, this.#row);
       if (column === null) isComplete = false;
       else this.cells += 1;
     }
     if (!isComplete) this.#columnOf(ADDED_REST, fix)?.addCode(OVERFLOW, this.#row);
+  }
+
+  /** See `OpenBlock.mayLackCorrected`. */
+  #noteLacking(name: string): void {
+    const part = this.#terms.parts[this.#row] as number;
+    for (let end = name.length; end > 0; end = name.lastIndexOf('.', end - 1))
+      this.#terms.words.add(hashOfCorrected(name.slice(0, end)), part);
   }
 
   /** Adds a value to the current row, at most once for each name. */
@@ -309,7 +325,7 @@ export class FieldsWriter {
     }
     if (column !== null) return column;
     if (!this.#hasRoomFor(name, role, repeats)) return null;
-    this.#counts[isAdded(role) ? role : 'others'] += 1;
+    this.#counts[this.#quotaOf(name, role)] += 1;
     // A copy, since a slice keeps its whole line in memory.
     column = new ColumnWriter(structuredClone(name), role, this.#terms, this.#sizes.blockBytes);
     if (last === null && this.#hadPlaceholders(name, role)) column.usePlaceholders();
@@ -324,8 +340,15 @@ export class FieldsWriter {
     if (role === 'recognized' || role === 'frame' || role === 'rest') return true;
     if (role === 'revised' || (isAdded(role) && name === ADDED_REST)) return true;
     if (repeats >= this.#sizes.repeats) return false;
-    if (isAdded(role)) return this.#counts[role] < ADDED_COLUMNS_SHARE * this.#sizes.columns;
-    return this.#counts.others < this.#sizes.columns;
+    const quota = this.#quotaOf(name, role);
+    const share = quota === 'others' || quota === 'replacing' ? 1 : ADDED_COLUMNS_SHARE;
+    return this.#counts[quota] < share * this.#sizes.columns;
+  }
+
+  /** A field that had a column must not lose it by being corrected. */
+  #quotaOf(name: string, role: Role): Quota {
+    if (role === 'corrected' && this.#named.field.has(name)) return 'replacing';
+    return isAdded(role) ? role : 'others';
   }
 
   #hadPlaceholders(name: string, role: Role): boolean {
@@ -346,11 +369,9 @@ export class FieldsWriter {
   *fit(budgetBytes: number): Steps<void> {
     const groups = Object.groupBy(this.#columns, ({ role }) => (isAdded(role) ? role : 'others'));
     yield* this.#fit(groups.others ?? [], budgetBytes, SHARES.columns);
-    for (const added of [
-      groups.embedded,
-      groups.corrected,
-      groups.revised?.filter(({ name }) => name !== 'level'),
-    ])
+    // Corrected fields replace others, so they get as much room as those.
+    yield* this.#fit(groups.corrected ?? [], budgetBytes, SHARES.columns);
+    for (const added of [groups.embedded, groups.revised?.filter(({ name }) => name !== 'level')])
       yield* this.#fit(added ?? [], budgetBytes, SHARES.added);
   }
 

@@ -7,11 +7,13 @@ import { FieldList } from '../../../src/search/aggregate/field-list.ts';
 import { withoutEscapes } from '../../../src/search/fields/colours.ts';
 import { correctedOf, readerOf, visibleFieldsOf } from '../../../src/search/fields/entry.ts';
 import { FAILURE_SIGNS } from '../../../src/search/fields/failures.ts';
+import { FIELDS_MAX } from '../../../src/search/fields/json.ts';
 import { entryOf } from '../../../src/search/fields/parse.ts';
 import { forRows, YES } from '../../../src/search/filter/match-mask.ts';
 import { queryOf } from '../../../src/search/filter/query.ts';
 import { Summary } from '../../../src/search/summaries/summary.ts';
 import { FAILING_LINES } from '../../support/failing-lines.ts';
+import { FAILURES_WITH_VALUES, MEASUREMENT_LINES, WORKER_LINES } from '../../support/level-lines.ts';
 import { SEED } from '../../support/random.ts';
 import { indexed } from '../../support/search-block.ts';
 import { START_MS } from '../../support/search-model.ts';
@@ -48,6 +50,13 @@ describe('pairs within text', () => {
     'done (tries=3, took=5 ms)': ['tries=3', 'took=5'],
     'replied "no cart with id=7" again': ['id=7'],
     'failed (kind=Pod, name=web: not found)': ['kind=Pod', 'name=web'],
+    'stored Order { id=7, city=oslo }': ['id=7', 'city=oslo'],
+    'stored Order [ id=7, city=New York\t]': ['id=7', 'city=New York'],
+    'stored Book(id=7, title=War - Peace)': ['id=7', 'title=War - Peace'],
+    'stored (id=7, title=War - Peace, range=[1 - 2])': ['id=7', 'title=War - Peace', 'range=[1 - 2]'],
+    'stored A(id=7) [tenant=acme, city=oslo - GET /cart] served': ['id=7', 'tenant=acme', 'city=oslo'],
+    'sent (id=7, request=GET /cart)': ['id=7', 'request=GET /cart'],
+    'sent (id=7, city=oslo moved to=rome)': ['id=7', 'city=oslo', 'to=rome'],
     'worker [pid=3 is ready]': ['pid=3'],
     'worker [shop, user=ann has left]': ['user=ann'],
     'sent A(id=1) (shop, user=ann has left)': ['id=1', 'user=ann'],
@@ -127,13 +136,36 @@ describe('pairs within text', () => {
     assert.deepEqual(readerOf('service_extracted')(entry), ['cart']);
   });
 
+  it('lose their commas however many there are', () => {
+    const pairs = Array.from({ length: 3000 }, (_, at) => `f${at}=${at}`);
+    for (const line of [`config ${pairs.join(', ')}`, `stored Config(${pairs.join(', ')})`])
+      assert.deepEqual(pairsOf(line), pairs.toSorted());
+  });
+
+  it('keep the columns of the fields that they replace, also beside pairs that get none', async () => {
+    const lines = Array.from({ length: 4 }, (_, n) => `x A(first${'abcd'[n]}=1, last${'abcd'[n]}=2)`);
+    for (const joinedRows of [Number.POSITIVE_INFINITY, 2]) {
+      using one = await blockOf(lines, { columns: 8, joinedRows });
+      const unsure = ['lasta:=2', 'lastd:=2', 'firsta:=1', 'firstd:=1'].map((text) =>
+        one.check(queryOf(text), text),
+      );
+      assert.deepEqual(unsure, [0, 0, 0, 1]);
+    }
+  });
+
+  it('that get no column are found by the parent of their name', async () => {
+    using one = await blockOf(['x A(a=1)', 'x A(b=1)', 'x A(req.url.path=1)'], { columns: 8 });
+    for (const text of ['req:*', 'req.url:*', 'req.url.path:1'])
+      assert.equal(one.check(queryOf(text), text), 1);
+  });
+
   it('are bounded in a long line of brackets', () => {
-    assert.equal(correctedOf(parsed(`x ${'(a=b)'.repeat(200_000)}`)).names.length, 256);
+    assert.equal(correctedOf(parsed(`x ${'(a=b)'.repeat(200_000)}`)).names.length, FIELDS_MAX);
     assert.deepEqual(correctedOf(parsed(`x ${'(a=b'.repeat(200_000)})`)).names, []);
   });
 
   it('that get no column are told apart by name, and from embedded fields', async () => {
-    const lines = ['x A(a=1, b=2)', 'x {"e":1,"f":2}', 'x A(c=3)', 'x A(d=3)', 'x {"c":3}'];
+    const lines = ['x A(a=1,b=2)', 'x {"e":1,"f":2}', 'x A(c=3)', 'x A(d=3)', 'x {"c":3}'];
     using one = await blockOf(lines, { columns: 8 });
     assert.deepEqual(
       ['c:3', 'd:3'].map((text) => one.check(queryOf(text), text)),
@@ -142,7 +174,7 @@ describe('pairs within text', () => {
   });
 
   it('are answered by the index, and by the records if they get no column', async () => {
-    const lines = ['x A(a=1, b=2)', 'x b=2', 'x A(c=3, d=4, e=5)'];
+    const lines = ['x A(a=1, b=2)', 'x b=2', 'x A(c=3, d=4, e=5)', 'x A(f=6)'];
     using one = await blockOf(lines);
     for (const text of ['b:=2', 'b:>1', 'NOT a:1', 'b:="2)"'])
       assert.equal(one.check(queryOf(text), text), 0);
@@ -152,18 +184,24 @@ describe('pairs within text', () => {
     list.takeRows(one.block, mask);
     assert.equal(mask.indexOf(YES), -1);
     using narrow = await blockOf(lines, { columns: 8 });
-    assert.equal(narrow.check(queryOf('c:3')), 1);
+    assert.equal(narrow.check(queryOf('f:6')), 1);
   });
 });
 
 describe('the level', () => {
-  for (const line of FAILING_LINES)
+  for (const line of [...FAILING_LINES, ...FAILURES_WITH_VALUES])
     it(`is error for ${JSON.stringify(line)}`, () => {
       assert.equal(parsed(line).level, 'error');
       assert.ok(FAILURE_SIGNS.test(line));
     });
 
+  for (const [line, level] of Object.entries(WORKER_LINES))
+    it(`is ${level} for ${line}`, () => assert.equal(parsed(line).level, level));
+
   const KEPT = {
+    ...Object.fromEntries(MEASUREMENT_LINES.map((line) => [line, null])),
+    'INFO the user wrote NOTICE: PHP message: PHP Fatal error: no': 'info',
+    '2026/01/31 12:00:00 [error] 7#7: *1 FastCGI sent in stderr: "PHP message: PHP Warning: no"': 'error',
     'INFO retrying after KeyError: 3': 'info',
     '2027-01-03 09:18:30 DEBUG ValueError: bad': 'debug',
     '{"level":"info","msg":"KeyError: 3"}': 'info',

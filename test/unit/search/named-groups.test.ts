@@ -103,3 +103,47 @@ for (const isIndexed of [false, true])
       assert.deepEqual((await logger.search({ query: '/(?<peer>db)/ peer:mail', output })).hints, []);
     });
   });
+
+const PAIRS = [
+  'INFO done (took=12ms, path=/cart)',
+  'INFO done (took=1200ms, path=/cart)',
+  'INFO sent (to=ann@example.com)',
+  'INFO sent (to=bob@example.com)',
+  'INFO sent (to=root)',
+  'INFO sent (id=7, to=eve@example.org)',
+];
+
+for (const isIndexed of [false, true])
+  it(`a group hides a pair that directly follows a bracket, ${isIndexed ? 'with' : 'without'} an index`, async () => {
+    const topic = new ModelTopic(1);
+    topic.append([{ partition: 0, laterMs: 1, codec: 'none', records: PAIRS.map((value) => ({ value })) }]);
+    using logger = loggerOf(topic);
+    if (isIndexed) await logger.index();
+    const [took, domain] = [String.raw`/took=(?<took>\d+)ms/`, String.raw`/@(?<to>[\w.]+)/`];
+    const hitsOf = async (query) =>
+      (await logger.search({ query, output: { kind: 'rows', limit: 9, withFields: true } })).hits.reverse();
+    for (const [query, offsets] of [
+      [`${took} took:>=1000`, [1]],
+      [`${took} NOT took:=12ms`, [0, 1]],
+      [`${domain} to:=example.com`, [2, 3]],
+      [`(${domain} OR root) NOT to:ann`, [2, 3, 4, 5]],
+      [`(${domain} OR root) to:=root`, [4]],
+      [`to:${domain}`, [2, 3, 5]],
+      ['took:>=1s', [1]],
+    ]) {
+      const found = (await hitsOf(query)).map(({ offset }) => offset);
+      assert.deepEqual(found, offsets, query);
+    }
+    const shown = (await hitsOf(domain)).map(({ members }) =>
+      JSON.parse(`{${members}}`).fields.flatMap(({ name, value }) => (name === 'to' ? value : [])),
+    );
+    assert.deepEqual(shown, [['example.com'], ['example.com'], ['eve@example.org']]);
+    const { values } = await logger.search({
+      query: domain,
+      output: { kind: 'values', field: 'to', limit: 9 },
+    });
+    assert.deepEqual(values, [
+      { value: 'example.com', count: 2 },
+      { value: 'eve@example.org', count: 1 },
+    ]);
+  });
