@@ -21,9 +21,11 @@ import { MERGED_DAYS_MUTANTS } from './merged-days.ts';
 import { MERGING_MUTANTS } from './merging.ts';
 import { OWNER_MUTANTS } from './owners.ts';
 import { PACK_MUTANTS } from './packs.ts';
+import { PARSER_MUTANTS } from './parser.ts';
 import { PLACEMENT_MUTANTS } from './placement.ts';
 import { PROOF_MUTANTS } from './proofs.ts';
 import { REMOTE_MUTANTS } from './remote.ts';
+import { REBUILD_MUTANTS } from './rebuild.ts';
 import { REPEAT_MUTANTS } from './repeats.ts';
 import { RESTORE_MUTANTS } from './restore.ts';
 import { REVISION_MUTANTS } from './revisions.ts';
@@ -416,6 +418,8 @@ export const SOURCE_MUTANTS: Readonly<Record<string, SourceMutant>> = {
   ...BUCKET_INDEX_MUTANTS,
   ...EMBEDDED_MUTANTS,
   ...REVISION_MUTANTS,
+  ...REBUILD_MUTANTS,
+  ...PARSER_MUTANTS,
   ...MERGED_DAYS_MUTANTS,
   ...BACKUP_MUTANTS,
   ...KEEPING_MUTANTS,

@@ -1,0 +1,54 @@
+// Faults in the rules of the parser. Only the comparison with the last releases is asked to find those that change a line's values.
+import { mutantsOf, unit } from './faults.ts';
+
+const PAIRS = 'src/search/fields/pairs.ts';
+const FAILURES = 'src/search/fields/failures.ts';
+const WRITER = 'src/search/indexer/fields-writer.ts';
+const GROUPS = 'src/search/filter/named-groups.ts';
+const compared = { tests: ['test/compat/parser.test.ts'] };
+const corrected = unit('search/corrected');
+const groups = unit('search/named-groups');
+
+export const PARSER_MUTANTS = mutantsOf({
+  'parser: a value keeps the space before a bracket': [PAIRS, '.trimEnd()', '', compared],
+  'parser: a value takes the rest of a prefix': [PAIRS, ': withoutRemark(value)', ': value', compared],
+  'parser: the pairs of a long line keep their commas': [PAIRS, 'keys < FIELDS_MAX', 'keys < 256', compared],
+  'parser: a measurement is an error': [
+    FAILURES,
+    'if (namesMeasurement(written, line))',
+    'if (false)',
+    compared,
+  ],
+  'parser: an exception with a key is a measurement': [FAILURES, `(?!\${BUILT_IN}:)`, '', compared],
+  "parser: PHP-FPM hides a worker's level": [
+    'src/search/fields/revised.ts',
+    'if (inner !== null)',
+    'if (false)',
+    compared,
+  ],
+  'parser: a corrected field loses its column': [
+    WRITER,
+    "return 'replacing'",
+    "return 'corrected'",
+    corrected,
+  ],
+  'parser: a pair without a column slows down the others': [
+    'src/search/blocks/outdated.ts',
+    '!block.mayLackCorrected(field)',
+    'false',
+    corrected,
+  ],
+  'parser: a pair without a column is not found by its parent': [
+    WRITER,
+    "end = name.lastIndexOf('.', end - 1)",
+    'end = 0',
+    corrected,
+  ],
+  'parser: the index answers for a pair that a group hides': [
+    GROUPS,
+    '[inCaptured, inStored]',
+    '[inCaptured, syntax]',
+    groups,
+  ],
+  'parser: a group hides the field that its term searches': [GROUPS, 'name === term.field', 'false', groups],
+});
