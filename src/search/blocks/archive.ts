@@ -42,8 +42,8 @@ const FIRST_LISTING_MS = 5000;
 export function keyOf(name: string, head: Head, revision = PARSER_REVISION): string {
   const rounded = { ...head, fill: 1, storedBytes: Math.ceil(head.storedBytes) };
   const numbers = HEAD.map((field) => rounded[field]).join('_');
-  if (revision === 0) return `${VERSIONS}/${name}/${numbers}`;
-  return `${VERSIONS}/${name}/${'0'.repeat(revision - 1)}${numbers}_${revision}`;
+  const file = revision === 0 ? numbers : `${'0'.repeat(revision - 1)}${numbers}_${revision}`;
+  return `${VERSIONS}/${name}/${file}`;
 }
 
 const numbersIn = (key: string): string[] => key.slice(key.lastIndexOf('/') + 1).split('_');

@@ -146,7 +146,7 @@ describe('pairs within text', () => {
     const lines = Array.from({ length: 4 }, (_, n) => `x A(first${'abcd'[n]}=1, last${'abcd'[n]}=2)`);
     for (const joinedRows of [Number.POSITIVE_INFINITY, 2]) {
       using one = await blockOf(lines, { columns: 8, joinedRows });
-      const unsure = ['lasta:=2', 'lastd:=2', 'firsta:=1', 'firstd:=1'].map((text) =>
+      const unsure = ['lasta:=2', 'lastd:>5', 'firsta:=1', 'firstd:=1'].map((text) =>
         one.check(queryOf(text), text),
       );
       assert.deepEqual(unsure, [0, 0, 0, 1]);
