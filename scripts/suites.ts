@@ -212,6 +212,7 @@ export const SUITES: Readonly<Record<string, Suite>> = {
       tools: ['Alertmanager', 'Go', 'HAProxy', 'pip', 'syslog-ng'],
     },
     files: 'test/shippers/*.test.ts',
+    without: ['test/shippers/switch.test.ts'],
     concurrency: 1,
     bundled: true,
     short: {
@@ -224,10 +225,10 @@ export const SUITES: Readonly<Record<string, Suite>> = {
   opentelemetry: {
     whole: {
       about:
-        'the same tests of the collector with the OpenTelemetry Collector, which takes minutes to compile',
+        'the same tests of the collector with the OpenTelemetry Collector, which takes minutes to compile, and the switch from it',
       tier: 'release',
       lane: 'local',
-      minutes: 5,
+      minutes: 7,
       tools: ['Alertmanager', 'Go', 'HAProxy'],
     },
     files: 'test/shippers/*.test.ts',

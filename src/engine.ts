@@ -69,7 +69,7 @@ function collect(options?: NodeJS.GCOptions): void {
 }
 
 /** V8 otherwise frees dead buffers in another thread, some time after the collection. */
-function collectAndFree(): void {
+export function collectAndFree(): void {
   setFlagsFromString('--no-concurrent-array-buffer-sweeping');
   collect();
   setFlagsFromString('--concurrent-array-buffer-sweeping');

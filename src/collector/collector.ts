@@ -9,7 +9,8 @@ import { Container } from './container.ts';
 import { type Files, KUBELET_NAME } from './files.ts';
 import type { PodAttributes, Pods } from './pods.ts';
 import type { Positions, Queue } from './queue.ts';
-import { isOwn, namesOf, type Rules, Source } from './source.ts';
+import { addressOf, isOwn, namesOf, type Rules, Source } from './source.ts';
+import { withReader } from './switch/copies.ts';
 
 /** Only `cause` differs between repeats of a problem. */
 export type Warn = (text: string, cause: unknown) => void;
@@ -182,7 +183,8 @@ export class Collector {
       this.#lanes.find((one) => one.topic === topic) ??
       (isOwn(names, this.#parts) ? this.#lanes[0] : undefined);
     if (lane === undefined) return;
-    const source = new Source(names, topic !== undefined, this.#parts, (entry) => lane.add(entry));
+    const add = (entry: Entry): void => lane.add(withReader(entry, queue.imported.copies[key]));
+    const source = new Source(names, topic !== undefined, this.#parts, add);
     const path = `${settings.logsDirectory}/${key}`;
     // A static pod can come back with the same path, before the end of its former files is saved.
     const saved = lane.changed.get(key) === null ? undefined : queue.positions.get(key);
@@ -283,7 +285,7 @@ export class Collector {
   }
 
   #flush(lane: Lane, nowMs: number): void {
-    const { queue, settings, nodeName, dateMs, warn } = this.#parts;
+    const { queue, dateMs, warn } = this.#parts;
     if (this.#failed !== null && this.#failed !== lane) return;
     const positions: Positions = {};
     for (const [key, tracked] of lane.changed) {
@@ -295,7 +297,7 @@ export class Collector {
     }
     lane.flushedMs = nowMs;
     try {
-      const address = { topic: lane.topic.header, sender: `${settings.clusterName}/nodes/${nodeName}` };
+      const address = addressOf(lane.topic, this.#parts);
       if (lane.entries.length > 0 || Object.keys(positions).length > 0 || this.#failed !== null)
         queue.add(address, encodeRequests(lane.entries, dateMs()), positions);
       this.#failed = null;

@@ -22,6 +22,7 @@ import { Pods } from './pods.ts';
 import { Queue } from './queue.ts';
 import type { Rules } from './source.ts';
 import { storeIn } from './store.ts';
+import { importState } from './switch/import.ts';
 
 const HEARTBEAT_MS = 60_000;
 const RETRY_MS = 1000;
@@ -60,9 +61,11 @@ async function start(environment: NodeJS.ProcessEnv): Promise<Running> {
     metrics.countLosses('damaged');
     warn('the queue in collector.hostPath is damaged', problem);
   };
-  void openQueue(join(settings.stateDirectory, nodeName, 'builtin'), onDamage).then((queue) => {
+  const files = new NodeFiles();
+  const prepare = (queue: Queue): Promise<void> => importState({ ...rules, files, queue, log: out });
+  void openQueue(join(settings.stateDirectory, nodeName, 'builtin'), onDamage, prepare).then((queue) => {
     const isDown = (topic: string): boolean => sender.isDown(topic);
-    const parts = { ...rules, files: new NodeFiles(), queue, pods, isDown, dateMs: Date.now, warn };
+    const parts = { ...rules, files, queue, pods, isDown, dateMs: Date.now, warn };
     driver = new Driver({ collector: new Collector(parts, performance.now()), queue, sender, metrics, warn });
   });
   const notReady = (): string | null => {
@@ -112,12 +115,18 @@ async function matcherOf(sources: readonly string[]): Promise<Rules['isExcluded'
 }
 
 /** Waits for as long as another collector uses the directory, as during a rollout, or the disk is full or read-only. */
-async function openQueue(directory: string, onDamage: (problem: string) => void): Promise<Queue> {
+async function openQueue(
+  directory: string,
+  onDamage: (problem: string) => void,
+  prepare: (queue: Queue) => Promise<void>,
+): Promise<Queue> {
   for (;;)
     try {
       mkdirSync(directory, { recursive: true, mode: 0o700 });
       if (locks.length === 0) locks.push(await lockDirectory(directory));
-      return new Queue(storeIn(directory), onDamage);
+      const queue = new Queue(storeIn(directory), onDamage);
+      await prepare(queue);
+      return queue;
     } catch (error) {
       if (error instanceof DirectoryLockedError)
         warn('waiting for another collector on this node to stop', directory);

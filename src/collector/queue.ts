@@ -10,26 +10,42 @@ import type { Request } from '../shipping/otlp.ts';
 import type { Address } from '../shipping/sender.ts';
 import type { Position } from './container.ts';
 import type { Store } from './store.ts';
+import type { Copies } from './switch/copies.ts';
+import type { RequestId } from './switch/state.ts';
 
 /** By the path of a container's log below the logs' directory. Null forgets a container. */
 export type Positions = Record<string, Position | null>;
+
+/** What has been taken over from the OpenTelemetry Collector. See switch/import.ts. */
+interface Imported {
+  /** Of its files, once they are imported completely. */
+  readonly version: number | null;
+  /** The last request, by topic. */
+  readonly requests: Readonly<Record<string, RequestId>>;
+  /** With the keys of the positions. */
+  readonly copies: Readonly<Record<string, Copies>>;
+}
+
+/** What a batch changes, or all of it in a snapshot. */
+interface Changes {
+  readonly positions: Positions;
+  readonly imported?: Imported | undefined;
+}
 
 interface Listed extends Omit<Request, 'body'> {
   readonly bytes: number;
   readonly crc: number;
 }
 
-interface Header {
+interface Header extends Changes {
   readonly address: Address;
-  readonly positions: Positions;
   /** In the order of the file. */
   readonly requests: readonly Listed[];
 }
 
-interface Snapshot {
+interface Snapshot extends Changes {
   /** It includes the positions of all batches up to this one. */
   readonly through: number;
-  readonly positions: Positions;
 }
 
 interface Batch {
@@ -70,6 +86,7 @@ interface Lane {
 export class Queue {
   /** As they are on the disk. */
   readonly positions = new Map<string, Position>();
+  imported: Imported = { version: null, requests: {}, copies: {} };
   readonly #store: Store;
   readonly #onDamage: (problem: string) => void;
   /** By the header Dlog-Topic. */
@@ -85,7 +102,7 @@ export class Queue {
     this.#onDamage = onDamage;
     const names = store.names().sort();
     const snapshot = names.includes(SNAPSHOT) ? this.#readHeader<Snapshot>(SNAPSHOT)?.header : undefined;
-    this.#apply(snapshot?.positions ?? {});
+    this.#apply(snapshot ?? { positions: {} });
     this.#through = snapshot?.through ?? 0;
     this.#last = this.#through;
     for (const name of names) if (/^\d{12}\.batch$/.test(name)) this.#recover(Number.parseInt(name, 10));
@@ -106,10 +123,10 @@ export class Queue {
   }
 
   /** If it throws, the batch may be on the disk or not. The next call replaces it. */
-  add(address: Address, requests: readonly Request[], positions: Positions): void {
+  add(address: Address, requests: readonly Request[], positions: Positions, imported?: Imported): void {
     const batch: Batch = { number: this.#last + 1, address, requests: [], sizeBytes: 0 };
-    this.#write(batch, positions, requests);
-    this.#apply(positions);
+    this.#write(batch, { positions, imported }, requests);
+    this.#apply({ positions, imported });
     this.#enter(batch);
   }
 
@@ -157,7 +174,11 @@ export class Queue {
     if (this.#last - this.#through >= BATCHES_PER_SNAPSHOT) {
       this.#store.write(
         SNAPSHOT,
-        framed({ through: this.#last, positions: Object.fromEntries(this.positions) }),
+        framed({
+          through: this.#last,
+          positions: Object.fromEntries(this.positions),
+          imported: this.imported,
+        }),
       );
       this.#through = this.#last;
     }
@@ -165,7 +186,7 @@ export class Queue {
     this.#finished = this.#finished.filter((number) => number > this.#through);
   }
 
-  #write(batch: Batch, positions: Positions, requests: readonly Request[]): void {
+  #write(batch: Batch, { positions, imported }: Changes, requests: readonly Request[]): void {
     const reversed = requests.toReversed();
     const listed = reversed.map(({ body, plainBytes, count }) => ({
       bytes: body.length,
@@ -173,7 +194,7 @@ export class Queue {
       plainBytes,
       count,
     }));
-    const header = framed({ address: batch.address, positions, requests: listed });
+    const header = framed({ address: batch.address, positions, imported, requests: listed });
     const bytes = Buffer.concat([header, ...reversed.map(({ body }) => body)]);
     this.#store.write(nameOf(batch.number), bytes);
     batch.requests = listed;
@@ -193,7 +214,7 @@ export class Queue {
       this.#onDamage(`${name} is damaged, and its records are lost`);
       later.length = 0;
     }
-    this.#write(batch, header?.positions ?? {}, [...sequel, ...later.reverse()]);
+    this.#write(batch, header ?? { positions: {} }, [...sequel, ...later.reverse()]);
   }
 
   #recover(number: number): void {
@@ -203,8 +224,8 @@ export class Queue {
       this.#store.remove(name);
       return;
     }
-    const { address, positions, requests } = read.header;
-    if (number > this.#through) this.#apply(positions);
+    const { address, requests } = read.header;
+    if (number > this.#through) this.#apply(read.header);
     const batch: Batch = { number, address, requests: [], sizeBytes: read.endBytes };
     const fileBytes = this.#store.sizeOf(name);
     // A request that is cut short stays in the list, and fails its checksum.
@@ -230,7 +251,8 @@ export class Queue {
     lane.bytes += weightOf(batch.requests);
   }
 
-  #apply(positions: Positions): void {
+  #apply({ positions, imported = this.imported }: Changes): void {
+    this.imported = imported;
     for (const [key, position] of Object.entries(positions))
       if (position === null) this.positions.delete(key);
       else this.positions.set(key, position);

@@ -339,7 +339,7 @@ const logOf = (file: OpenFile | null): LogFile => ({
 });
 
 /** An unreadable file has no head. Its first read reports the error. */
-function readHead(file: OpenFile): string | null {
+export function readHead(file: OpenFile): string | null {
   try {
     return headOf(file);
   } catch {

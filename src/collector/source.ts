@@ -1,7 +1,8 @@
 // Decides which lines of one container are collected, and makes them the entries of a request: filtered, masked, and with their pod.
 import { type Entry, encodeAttribute, encodeResource, piecesOf } from '../shipping/otlp.ts';
 import { noticeOf } from '../shipping/rejections.ts';
-import { matchesAny, type Settings } from '../shipping/settings.ts';
+import type { Address } from '../shipping/sender.ts';
+import { matchesAny, type Settings, type TopicSettings } from '../shipping/settings.ts';
 import type { Listener } from './container.ts';
 import { STDERR, STDOUT, type Stream } from './format.ts';
 import type { Line, Time } from './line.ts';
@@ -54,6 +55,11 @@ const STORED_AUDIT = /^\{"level":30,"time":\d+,"id":"[^"]*","event":"audit",.*,"
 
 export const isOwn = ({ namespace, pod, container }: Names, { settings, podName }: Rules): boolean =>
   container === 'collector' && pod === podName && namespace === settings.namespace;
+
+export const addressOf = (
+  { header }: TopicSettings,
+  { settings, nodeName }: Pick<Rules, 'settings' | 'nodeName'>,
+): Address => ({ topic: header, sender: `${settings.clusterName}/nodes/${nodeName}` });
 
 export class Source implements Listener {
   readonly names: Names;

@@ -33,7 +33,7 @@ const ZSTD = { chunkSize: 128 * 1024, params: { [constants.ZSTD_c_compressionLev
 
 const FIXED64 = 1;
 const BYTES = 2;
-const tag = (field: number, type = BYTES): number => (field << 3) | type;
+export const tag = (field: number, type = BYTES): number => (field << 3) | type;
 const RESOURCE_LOGS = tag(1);
 const RESOURCE = tag(1);
 const SCOPE_LOGS = tag(2);
@@ -137,12 +137,12 @@ function writeTime(writer: protobuf.Writer, seconds: number, nanos: number): voi
 }
 
 /** The fields of a message that have this tag. Throws if the message is malformed. */
-function fieldsOf(message: Uint8Array | undefined, wanted: number): Uint8Array[] {
+export function fieldsOf(message: Uint8Array | undefined, wanted: number): Uint8Array[] {
   const found: Uint8Array[] = [];
   for (const reader = protobuf.Reader.create(message ?? new Uint8Array()); reader.pos < reader.len; ) {
     const next = reader.uint32();
     if (next === wanted && (next & 7) === BYTES) found.push(reader.bytes());
-    else if (next === wanted) found.push(reader.buf.subarray(reader.pos, reader.skip(8).pos));
+    else if (next === wanted) found.push(reader.buf.subarray(reader.pos, reader.skipType(next & 7).pos));
     else reader.skipType(next & 7);
   }
   return found;
@@ -167,6 +167,23 @@ export function decodeEntries(plain: Uint8Array): Entry[] {
       };
     });
   });
+}
+
+/** Whether `decodeEntries` gives the body of each record. It reads only strings. */
+export const isPlainText = (plain: Uint8Array): boolean =>
+  fieldsOf(plain, RESOURCE_LOGS)
+    .flatMap((logs) => fieldsOf(logs, SCOPE_LOGS))
+    .flatMap((scope) => fieldsOf(scope, LOG_RECORD))
+    .every((record) => fieldsOf(record, BODY).every((body) => body.length === 0 || body[0] === STRING));
+
+/** A value that is no string is empty. */
+export function resourceAttributesOf(resource: Uint8Array): Map<string, string> {
+  return new Map(
+    fieldsOf(resource, RESOURCE_ATTRIBUTE).map((pair) => [
+      textOf(fieldsOf(pair, KEY)[0]),
+      textOf(fieldsOf(fieldsOf(pair, VALUE)[0], STRING)[0]),
+    ]),
+  );
 }
 
 export const entriesOf = ({ body }: Pick<Request, 'body'>): Entry[] =>

@@ -5,6 +5,7 @@ import { consul } from './targets/answers/consul.ts';
 import { page } from './targets/answers/page.ts';
 import { watch } from './targets/answers/watch.ts';
 import { cli } from './targets/cli.ts';
+import { collectorState } from './targets/collector-state.ts';
 import { joining, masking, patterns } from './targets/collector-text.ts';
 import { config } from './targets/config.ts';
 import { fetchParts } from './targets/fetch-parts.ts';
@@ -48,6 +49,7 @@ export const TARGETS: readonly AnyTarget[] = [
   joining,
   masking,
   patterns,
+  collectorState,
   fields,
   shapes,
   settings,

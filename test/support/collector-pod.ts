@@ -68,7 +68,7 @@ export async function localPod(objects: readonly Manifest[], part: 'collector' |
   const [[file, text]] = Object.entries<string>(own.find(({ kind }) => kind === 'ConfigMap').data);
   const config = file.endsWith('.json')
     ? JSON.stringify({ ...JSON.parse(local(text)), stateDirectory, metricsPort })
-    : withoutKubernetes(local(place.editYaml?.(text) ?? text), stateDirectory, metricsPort);
+    : withoutKubernetes(local(place.editYaml?.(text) ?? text), join(stateDirectory, 'node-1'), metricsPort);
   await writeFile(join(directory, file), config);
 
   const commands = new Map<string, { words: string[]; env: Record<string, string> }>();
