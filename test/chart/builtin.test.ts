@@ -188,7 +188,7 @@ describe('the choice of the collector', () => {
     [{ collector: { image: { tag: '0.166.0' } } }, /collector\.image is changed/],
     [{ image: { tag: '0.10.0' } }, /image\.tag is 0\.10\.0/],
     [{ image: { pullPolicy: 'Never' } }, /image\.pullPolicy is Never/],
-    [{ collector: { resources: { limits: { memory: '200M' } } } }, /memory is 200M, .* needs 192Mi/],
+    [{ collector: { resources: { limits: { memory: '200M' } } } }, /memory is 200M, .* needs 256Mi/],
     [{ collector: { podSecurityContext: { runAsUser: null } } }, /no runAsUser/],
     [{ collector: { podSecurityContext: profile } }, /custom seccomp or AppArmor profile/],
     [{ logger: { nodeSelector: ARM } }, /CPU architecture/],
@@ -204,7 +204,7 @@ describe('the choice of the collector', () => {
   for (const values of [
     {},
     { global: { imageRegistry: 'mirror.test' }, image: { tag: '0.11.0' }, collector: { image: { tag: '' } } },
-    { collector: { resources: { limits: { memory: '192Mi' } } } },
+    { collector: { resources: { limits: { memory: '256Mi' } } } },
     { collector: { podSecurityContext: { seLinuxOptions: { type: 'spc_t' } } } },
     { logger: { nodeSelector: ARM }, collector: { nodeSelector: ARM } },
     { logger: { nodeSelector: ARM }, collector: { builtin: 'always' } },

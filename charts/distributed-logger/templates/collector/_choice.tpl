@@ -24,8 +24,8 @@ would otherwise break an install that the user has adapted to the OpenTelemetry 
 {{- end -}}
 {{- $memory := (($collector.resources).limits).memory | default 0 -}}
 {{- $memoryBytes := include "distributed-logger.bytes" $memory | float64 -}}
-{{- if and $memoryBytes (lt $memoryBytes (mulf 192 1048576)) -}}
-{{- $reasons = append $reasons (printf "collector.resources.limits.memory is %v, and the built-in collector needs 192Mi" $memory) -}}
+{{- if and $memoryBytes (lt $memoryBytes (mulf 256 1048576)) -}}
+{{- $reasons = append $reasons (printf "collector.resources.limits.memory is %v, and the built-in collector needs 256Mi" $memory) -}}
 {{- end -}}
 {{- $contexts := list $collector.podSecurityContext $collector.containerSecurityContext | toJson -}}
 {{- if not (regexMatch `"runAsUser":[0-9]` $contexts) -}}
