@@ -345,7 +345,7 @@ collector:
     # Key of the certificate in the Secret.
     key: ca.crt
   image:
-    # Repository of the OpenTelemetry Collector image. The contrib distribution also works.
+    # Repository of the OpenTelemetry Collector image. The contrib distribution also works. The built-in collector runs from the loggers' image instead.
     repository: otel/opentelemetry-collector-k8s
     # Tag or digest (sha256:…) of the Collector image. The chart's Collector configuration is written for this version.
     tag: 0.165.0
