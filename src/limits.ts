@@ -161,3 +161,6 @@ export function retentionWarnings(
     );
   return warnings;
 }
+
+/** The nodes that a remote cluster may list. Kubernetes supports this many. */
+export const REMOTE_NODES_MAX = 5000;

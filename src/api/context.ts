@@ -88,6 +88,10 @@ export interface Sample {
   node?: string;
   /** The remote cluster that has sent the request. */
   cluster?: string;
+  /** Its node, which may have the name of a local one. */
+  remoteNode?: string;
+  /** The nodes of that cluster that have a collector, if the request was their list. */
+  remoteNodes?: readonly string[];
 }
 
 declare module 'fastify' {

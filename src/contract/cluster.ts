@@ -56,6 +56,7 @@ export const WARNING_CODES = [
   'backup-ignored',
   'restore-blocked',
   'node-silent',
+  'remote-node-silent',
   'majority-on-one-node',
   'remote-token-invalid',
 ] as const;

@@ -5,6 +5,7 @@
 //
 // The pod has no disk, so the ConfigMap keeps what the next watcher needs.
 import type { CoreV1Event, V1Pod } from '@kubernetes/client-node';
+import { remoteTopicOf } from '../contract/rbac.ts';
 import { messageOf } from '../errors.ts';
 import { ApiClient, changesOf, WATCH_DEADLINE_MS } from '../kubernetes/index.ts';
 import { pause } from '../lib/backoff.ts';
@@ -17,9 +18,10 @@ import { createMask } from '../shipping/mask.ts';
 import { createMetrics } from '../shipping/metrics.ts';
 import { Sender } from '../shipping/sender.ts';
 import { readSettings } from '../shipping/settings.ts';
+import { CollectedNodes, LIST_EVERY_MS } from './nodes.ts';
 import { Outbox } from './outbox.ts';
 import { collectorOutlet, type OnSettled, type Outlet } from './outlet.ts';
-import { type Saved, Watcher } from './watcher.ts';
+import { type Saved, type Watch, Watcher } from './watcher.ts';
 
 const SAVE_EVERY_MS = 10_000;
 const STATES_EVERY_MS = 2000;
@@ -44,6 +46,8 @@ const api = new ApiClient({
   load: (kubeConfig) => kubeConfig.loadFromDefault(),
 });
 let watcher: Watcher | undefined;
+/** Only in a remote cluster. */
+let nodes: CollectedNodes | undefined;
 let saving = Promise.resolve();
 let lastSaved = '';
 
@@ -88,9 +92,29 @@ async function startOutbox(): Promise<(onSettled: OnSettled) => Outlet> {
   const mask = createMask(settings.mask);
   const metrics = createMetrics(settings);
   const sender = new Sender({ settings, headers: {}, warnings, metrics });
+  if (settings.topics[0].name === remoteTopicOf(settings.clusterName))
+    nodes = new CollectedNodes(settings, sender);
   const notReady = () => (watcher?.isListed ? null : 'the Kubernetes API has not listed the pods yet');
   await startProbes({ host: '', port: settings.metricsPort, notReady, metrics: metrics.scrape });
   return (onSettled) => new Outbox({ settings, mask, sender, metrics, onSettled, warn });
+}
+
+async function sendNodes(): Promise<void> {
+  if (watcher?.isCurrent) await nodes?.send(performance.now());
+}
+
+async function* watchPods(position: string | undefined): Watch<V1Pod> {
+  const onError = warnOf('the watch of pods failed, and starts again');
+  const onSendError = warnOf('cannot tell the central install which nodes have a collector');
+  let isFirstList = true;
+  for await (const news of changesOf<V1Pod>(api, 'pods', position, onError)) {
+    nodes?.note(news);
+    yield news;
+    if (!isFirstList || !watcher?.isListed) continue;
+    isFirstList = false;
+    sendNodes().catch(onSendError);
+    every(LIST_EVERY_MS, sendNodes, onSendError, NEVER);
+  }
 }
 
 async function watch(outletFor: (onSettled: OnSettled) => Outlet): Promise<void> {
@@ -100,7 +124,7 @@ async function watch(outletFor: (onSettled: OnSettled) => Outlet): Promise<void>
   every(SAVE_EVERY_MS, save, onSaveError, NEVER);
   every(STATES_EVERY_MS, () => started.sendStates(), warnOf('cannot send the states of pods'), NEVER);
   await started.follow(
-    changesOf<V1Pod>(api, 'pods', saved.pods, warnOf('the watch of pods failed, and starts again')),
+    watchPods(saved.pods),
     changesOf<CoreV1Event>(
       api,
       'events',

@@ -27,7 +27,7 @@ interface Ahead {
 }
 
 /** What `changesOf` yields. */
-type Watch<T> = AsyncIterable<[changes: Change<T>[], position: string, list?: number]>;
+export type Watch<T> = AsyncIterable<[changes: Change<T>[], position: string, list?: number]>;
 
 /** For the watch of pods to catch up with an Event about a new pod. */
 const POD_WAIT_MS = 500;
@@ -61,6 +61,8 @@ function unpacked({ events = '', pods = '', ahead }: Saved): Ahead | null {
 export class Watcher {
   /** True once the API has listed all pods. */
   isListed = false;
+  /** False while the watch of pods lists them or waits for the outlet: what is known of them may be stale then. */
+  isCurrent = false;
   readonly #outlet: Outlet;
   readonly #known = knownPods();
   readonly #states = new PodStates();
@@ -68,8 +70,6 @@ export class Watcher {
   /** The states as they were when all their lines were last stored. */
   #savedStates: string;
   #unsentStates = 0;
-  /** False while the watch of pods lists them or waits for the outlet: the known states may be stale then. */
-  #isCurrent = false;
   #isStopping = false;
 
   /** A damaged part of `saved` is reported and ignored. */
@@ -111,7 +111,7 @@ export class Watcher {
   async follow(pods: Watch<V1Pod>, events: Watch<CoreV1Event>): Promise<void> {
     for await (const [changes, position, list] of pods) {
       if (this.#isStopping) return;
-      this.#isCurrent = false;
+      this.isCurrent = false;
       const parcels = changes.flatMap((change) => {
         const failures = notePod(this.#known, change);
         this.#states.notePod(change, Date.now(), failures.length > 0, list);
@@ -121,7 +121,7 @@ export class Watcher {
       if (position && list !== undefined) this.#states.endList(list, Date.now());
       await this.#outlet.add(parcels);
       if (!position) continue;
-      this.#isCurrent = true;
+      this.isCurrent = true;
       // Events need their pods, so they wait for the end of the list.
       if (!this.isListed) void this.#followEvents(events);
       this.isListed = true;
@@ -129,7 +129,7 @@ export class Watcher {
   }
 
   async sendStates(): Promise<void> {
-    if (!this.#isCurrent || this.#isStopping) return;
+    if (!this.isCurrent || this.#isStopping) return;
     const due = this.#states.takeDue(Date.now());
     this.#unsentStates += due.length;
     await this.#outlet.add(due.map((report) => ({ mark: ['states', 0], reports: [report] })));

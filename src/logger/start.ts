@@ -40,7 +40,7 @@ import { type DataDirectory, openDataDirectory } from './data-directory.ts';
 import { isDeclared } from './declared-topics.ts';
 import { Eraser } from './erasure.ts';
 import { budgetsCheck, keptCheck } from './health/checks.ts';
-import { nodesCheck } from './health/nodes.ts';
+import { nodesCheck, remoteNodesCheck } from './health/nodes.ts';
 import { HealthWatch } from './health/watch.ts';
 import { kafkaProblems, kafkaWarnings, serveKafka } from './kafka.ts';
 import { materialOf } from './material.ts';
@@ -374,11 +374,14 @@ async function serve(
     realClock.now,
     config.collectedTaints,
   );
-  context.health.add(nodes);
+  const remoteNodes = remoteNodesCheck(leads, realClock.now);
+  context.health.add(nodes, remoteNodes);
   const remoteHeardMs = new Map<string, number>();
-  const hear: ApiMetrics['onAppend'] = ({ node, cluster: remote }) => {
+  const hear: ApiMetrics['onAppend'] = ({ node, cluster: remote, remoteNode, remoteNodes: listed }) => {
     if (node) nodes.hear(node);
+    if (remote && listed) return remoteNodes.list(remote, listed);
     if (remote) remoteHeardMs.set(remote, Date.now());
+    if (remote && remoteNode) remoteNodes.hear(remote, remoteNode);
   };
   const onKubeletProbe = (): void => cluster.routing.probed();
   const api = apiOf(context, { onKubeletProbe, service, searches, backups, eraser, audit }, access, hear);
@@ -394,6 +397,7 @@ async function serve(
     groups: service.groups,
     history: cluster.history,
     nodes,
+    remoteNodes,
     remoteClusters: () =>
       (access?.tokens().clusters ?? []).map((name) => [name, remoteHeardMs.get(name) ?? 0]),
     criticalNodes: () => service.cluster.status().criticalNodes ?? [],

@@ -16,6 +16,8 @@ export interface Address {
   readonly topic: string;
   /** The header Dlog-Sender. */
   readonly sender: string;
+  /** With its question mark. */
+  readonly query?: string;
 }
 
 export interface SenderParts {
@@ -82,6 +84,11 @@ export class Sender {
     }
   }
 
+  /** For a request that is not worth a retry. Rejects unless a logger gives a final response. */
+  async sendOnce(address: Address, request: Request): Promise<void> {
+    await this.#post(address, request.body, TIMEOUT.firstMs, new AbortController().signal);
+  }
+
   async #post(address: Address, body: Buffer, timeoutMs: number, signal: AbortSignal): Promise<Outcome> {
     const { tokenFile, caFile } = this.#parts.settings;
     // The files are read for each request, so that a changed Secret needs no restart.
@@ -95,7 +102,7 @@ export class Sender {
     };
     const trust = caFile && { ca: readFileSync(caFile, 'utf8') };
     const options = { method: 'POST', agent: this.#agent, headers, signal, ...trust };
-    const outgoing = this.#http.request(this.#url, options);
+    const outgoing = this.#http.request(this.#url + (address.query ?? ''), options);
     // A request that is still waiting for a proxy's tunnel emits no error when it is destroyed.
     const late = Promise.withResolvers<never>();
     const timer = setTimeout(

@@ -238,11 +238,14 @@ const senderDown = about('AlertSenderDown');
 const cannotSearch = about('AlertSenderCannotSearch');
 const cannotDeliver = about('AlertSenderCannotDeliver');
 const remoteSilent = about('RemoteClusterSilent');
+const remoteNodeSilent = about('RemoteNodeSilent');
 const missing = about('ScrapeMissing');
 
 const isLeader = (pod: string): string => name('is_leader', pod);
 const heard = (pod: string): string =>
   name('remote_cluster_heard_timestamp_seconds', pod, ',remote_cluster="prod"');
+const nodeHeard = (pod: string, cluster = 'prod'): string =>
+  name('remote_node_heard_timestamp_seconds', pod, `,remote_cluster="${cluster}",collected_node="a"`);
 /** A timestamp that follows the clock until the last `minutes`, and then continues with these samples. */
 const currentUntil = (minutes: number, rest: string): string =>
   `0+15x${STEPS - minutes * STEPS_PER_MINUTE} ${rest}`;
@@ -478,6 +481,24 @@ export const CASES: readonly AlertCase[] = [
   }),
   remoteSilent(0, 'a cluster was declared a moment ago', { [heard(LEADER)]: appeared(4, 0) }),
   remoteSilent(0, 'a cluster was removed', { [heard(LEADER)]: currentUntil(8, 'stale') }),
+
+  remoteNodeSilent(1, 'a node has stopped, while its namesake in another cluster sends', {
+    [nodeHeard(LEADER)]: currentUntil(8, `${60 * (END_MINUTES - 8)}+0x32`),
+    [nodeHeard(LEADER, 'staging')]: currentUntil(0, ''),
+  }),
+  remoteNodeSilent(1, 'a silent node stays silent while a new leader waits for the list', {
+    [nodeHeard(LEADER)]: gone(1.5, 60),
+    [nodeHeard('logger-1')]: appeared(0.5, 0),
+  }),
+  remoteNodeSilent(0, 'a new leader has not heard a node yet', {
+    [nodeHeard(LEADER)]: currentUntil(1.5, 'stale'),
+    [nodeHeard('logger-1')]: appeared(1, 0),
+  }),
+  remoteNodeSilent(0, 'a node was added a moment ago', { [nodeHeard(LEADER)]: appeared(4, 0) }),
+  remoteNodeSilent(0, 'a silent node was removed', { [nodeHeard(LEADER)]: gone(2, 60) }),
+  remoteNodeSilent(0, 'the whole cluster is cut off, so its list has expired', {
+    [nodeHeard(LEADER)]: currentUntil(8, `${60 * (END_MINUTES - 8)}+0x12 stale`),
+  }),
 
   missing(1, 'one logger has not answered for 2 minutes', { [up(second)]: since(2, 0, 1) }),
   missing(1, 'a Consul server has not answered for 2 minutes', { [server('up', 2)]: since(2, 0, 1) }),

@@ -2,6 +2,8 @@
 import { mutantsOf, unit } from './faults.ts';
 
 const STATES = 'src/events/states.ts';
+const PROGRESS = 'src/events/progress.ts';
+const watcher = unit('events/watcher');
 const states = unit('events/states');
 
 export const WATCHER_MUTANTS = mutantsOf({
@@ -13,4 +15,17 @@ export const WATCHER_MUTANTS = mutantsOf({
   ],
   'watcher: a crash is not saved': [STATES, 'recorded, crashMs });', 'recorded });', states],
   'watcher: a pod that a list has counts as deleted': [STATES, 'tracked.list === list', 'false', states],
+  'watcher: a stored change is sent again': [PROGRESS, 'this.#stored.has(version) || ', '', watcher],
+  'watcher: the position passes an unsent change': [
+    PROGRESS,
+    'this.#unsent.values().next().value ?? ',
+    '',
+    watcher,
+  ],
+  'watcher: an unanswered request is not saved': [
+    'src/events/watcher.ts',
+    'this.#outlet.unsent()',
+    '[]',
+    watcher,
+  ],
 });

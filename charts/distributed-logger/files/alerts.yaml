@@ -552,6 +552,21 @@ groups:
             Its lines wait on its nodes until the queues are full. Searches and alerts do not show what happens there.
           runbook_url: <runbooks>/remote-cluster-silent.md
 
+      - alert: DistributedLoggerRemoteNodeSilent
+        # The range keeps the alert firing until a new leader has the list of nodes, which arrives every 15 s.
+        expr: |-
+          time() - max by (namespace, logger_cluster, remote_cluster, collected_node) (
+            max_over_time(distributed_logger_remote_node_heard_timestamp_seconds{<loggers>}[90s])
+          ) > 150
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: No logs arrive from the node {{ $labels.collected_node }} of the cluster {{ $labels.remote_cluster }}
+          description: >-
+            The node or its collector is down, or the collector cannot send. Searches and alerts do not show what its pods print.
+          runbook_url: <runbooks>/remote-cluster-silent.md
+
       - alert: DistributedLoggerScrapeMissing
         expr: |-
           up{<loggers>} == 0

@@ -445,6 +445,18 @@ groups:
         for: 5m
         labels:
           severity: warning
+      - alert: DistributedLoggerRemoteNodeSilent
+        annotations:
+          description: The node or its collector is down, or the collector cannot send. Searches and alerts do not show what its pods print.
+          runbook_url: docs/how-to/runbooks/remote-cluster-silent.md
+          summary: No logs arrive from the node {{ $labels.collected_node }} of the cluster {{ $labels.remote_cluster }}
+        expr: |-
+          time() - max by (namespace, logger_cluster, remote_cluster, collected_node) (
+            max_over_time(distributed_logger_remote_node_heard_timestamp_seconds{job="distributed-logger",logger_cluster="distributed-logger"}[90s])
+          ) > 150
+        for: 5m
+        labels:
+          severity: warning
       - alert: DistributedLoggerScrapeMissing
         annotations:
           description: One does not answer, or is not among the targets{{ with $labels.pod }} ({{ . }}){{ end }}. The other alerts do not cover it.

@@ -4,6 +4,7 @@ import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { JSON_TYPE, jsonOf, LINES_RESULT, type LinesResult, NDJSON } from '../../contract/index.ts';
 import { remoteTopicOf } from '../../contract/rbac.ts';
 import { CURABLE_STATUSES, type ErrorCode, LoggerError } from '../../errors.ts';
+import type { Steps } from '../../lib/turns.ts';
 import { otlpBodyBytes } from '../bounds.ts';
 import { type ApiContext, LOKI_OTLP_ROUTE, OTLP_ROUTE } from '../context.ts';
 import { PUSHING, TENANT_PARAMETER, tenantOf } from '../loki/parameters.ts';
@@ -14,6 +15,7 @@ import { CODING_PARAMETER, PRODUCER_ERRORS, PRODUCER_PARAMETERS } from '../reque
 import { contentType, essence, readQuery, stampAfter, stampOf, wholeNumber } from '../request/parameters.ts';
 import { inPath, named, type Rule } from '../request/rule.ts';
 import { withTopics } from '../request/topics.ts';
+import type { Router } from './destinations.ts';
 import { answerShipper, ingest, NO_CONTENT } from './ingest.ts';
 import { readLines } from './lines.ts';
 
@@ -81,18 +83,25 @@ async function postLogs(
   isLoki: boolean,
 ): Promise<FastifyReply> {
   const { headers } = request;
-  readQuery(request.query, []);
+  const cluster = identityOf(request.raw.headers)?.cluster;
+  // Not a header field: loggers of 0.10.0 would ignore that, and take the list as a sign that the cluster's lines arrive.
+  const { nodes } = readQuery(request.query, cluster === undefined || isLoki ? [] : ['nodes']);
+  if (nodes !== undefined && nodes !== 'true') throw new LoggerError('invalid-request', 'nodes must be true');
   const type = contentType(headers, [PROTOBUF, JSON_TYPE], PROTOBUF);
   if (stampAfter(stampOf(headers), headers) !== null)
     throw new LoggerError('invalid-producer', 'OTLP has no producers: omit the header fields');
   const otlp = await loadOtlp();
   const encoding = type === JSON_TYPE ? otlp.JSON_ENCODING : otlp.PROTOBUF_ENCODING;
   const topic = isLoki ? tenantOf(request) : headers['dlog-topic']?.toString();
-  const cluster = identityOf(request.raw.headers)?.cluster;
   if (cluster !== undefined) {
     requireRemoteTopic(cluster, topic);
     request.sample.cluster = cluster;
+    request.sample.remoteNode = String(headers['dlog-node'] ?? '');
   } else if (headers['dlog-node']) request.sample.node = String(headers['dlog-node']);
+  function* readNodes(body: Buffer, router: Router): Steps<number> {
+    request.sample.remoteNodes = yield* otlp.readNodes(encoding, body, router.main.recordBytes);
+    return 0;
+  }
   const isByNamespace = !isLoki && topic !== undefined && topic.endsWith(BY_NAMESPACE);
   return ingest(request, reply, context, {
     format: 'otlp',
@@ -100,9 +109,9 @@ async function postLogs(
     producer: null,
     topic: isByNamespace ? topic.slice(0, -BY_NAMESPACE.length) : topic,
     isByNamespace,
-    sender: headers['dlog-sender']?.toString(),
+    sender: nodes ? undefined : headers['dlog-sender']?.toString(),
     partition: partitionOf('Dlog-Partition', headers['dlog-partition']?.toString()),
-    read: (body, router) => otlp.readLogs(encoding, body, router, cluster),
+    read: nodes ? readNodes : (body, router) => otlp.readLogs(encoding, body, router, cluster),
     answer: (_stored, rejected, recordBytes) =>
       isLoki && rejected === 0 ? NO_CONTENT : success(type, otlp.responseOf(encoding, rejected, recordBytes)),
   });
@@ -214,6 +223,12 @@ const OTLP: Operation = {
       type: 'boolean',
     }),
     CODING_PARAMETER,
+    parameter(
+      'query',
+      'nodes',
+      'Only for a remote cluster: each resource names a node that has a collector, and nothing is stored',
+      { type: 'string', enum: ['true'] },
+    ),
   ],
   requestBody: {
     content: otlpContent('ExportLogsServiceRequest', {
@@ -235,6 +250,6 @@ const LOKI_OTLP: Operation = {
   operationId: 'lokiExportLogs',
   summary: "Append OpenTelemetry logs (Loki's API)",
   rule: PUSHING,
-  parameters: [TENANT_PARAMETER, ...(OTLP.parameters ?? []).slice(1)],
+  parameters: [TENANT_PARAMETER, ...(OTLP.parameters ?? []).slice(1, -1)],
   responses: { ...OTLP.responses, '204': { description: 'Committed' } },
 };

@@ -19,7 +19,7 @@ import {
   followerStates,
   type ReplicationDriver,
 } from '../driver/index.ts';
-import type { NodesCheck } from '../health/nodes.ts';
+import type { NodesCheck, RemoteNodesCheck } from '../health/nodes.ts';
 
 /** More than one, because the leader can change several times between two scrapes. */
 const LEADERSHIPS_SHOWN = 5;
@@ -48,6 +48,7 @@ export interface GaugedParts {
   readonly groups: Pick<Groups, 'highestLags'>;
   readonly history: Pick<LeadershipHistory, 'known'>;
   readonly nodes: Pick<NodesCheck, 'silences'>;
+  readonly remoteNodes: Pick<RemoteNodesCheck, 'silences'>;
   /** Each with the time of its last request that this logger has stored, or 0. */
   readonly remoteClusters: () => readonly (readonly [name: string, heardMs: number])[];
   readonly criticalNodes: () => readonly CriticalNode[];
@@ -104,14 +105,16 @@ function historyGauges({ readEach }: Instruments, { replicated, history }: Gauge
 
 function nodeGauges(
   { readEach }: Instruments,
-  { nodes, remoteClusters, replicated, criticalNodes }: GaugedParts,
+  { nodes, remoteNodes, remoteClusters, replicated, criticalNodes }: GaugedParts,
 ): void {
+  const heardSeconds = (silentMs: number | null): number =>
+    silentMs === null ? 0 : (Date.now() - silentMs) / 1000;
   // Not `node`, which many configurations of Prometheus set to the node of the scraped pod.
   readEach(
     'node_heard_timestamp_seconds',
     'On the leader, for each node that should have a collector: when its last line or heartbeat arrived; 0 if none has in this leadership',
     ['collected_node'],
-    () => nodes.silences().map(([node, ms]) => [node, ms === null ? 0 : (Date.now() - ms) / 1000] as const),
+    () => nodes.silences().map(([node, ms]) => [node, heardSeconds(ms)] as const),
   );
   // Not `cluster`, which many configurations of Prometheus set to the cluster of the scraped pod.
   readEach(
@@ -122,6 +125,12 @@ function nodeGauges(
       (replicated.role.kind === 'leader' ? remoteClusters() : []).map(
         ([name, ms]) => [name, ms / 1000] as const,
       ),
+  );
+  readEach(
+    'remote_node_heard_timestamp_seconds',
+    'On the leader, for each node with a collector pod that a remote cluster lists: when its last line or heartbeat arrived; 0 if none has since this leader got the list',
+    ['remote_cluster', 'collected_node'],
+    () => remoteNodes.silences().map(([cluster, node, ms]) => [cluster, node, heardSeconds(ms)] as const),
   );
   readEach(
     'critical_node_pods',

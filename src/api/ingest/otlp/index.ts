@@ -3,11 +3,18 @@ import { LABEL_MAX_BYTES, LINE_TIME_MIN_MS, type Line } from '../../../batch/ind
 import { LoggerError } from '../../../errors.ts';
 import { BoundedCache } from '../../../lib/bounded-cache.ts';
 import type { Steps } from '../../../lib/turns.ts';
-import { BODY_MAX_BYTES } from '../../../limits.ts';
+import { BODY_MAX_BYTES, REMOTE_NODES_MAX } from '../../../limits.ts';
 import { lineBytesOf } from '../batches.ts';
 import type { Destination, Router } from '../destinations.ts';
 import type { Reading, TimedText } from '../repeats/overlap.ts';
-import { type Encoded, FIELDS_MAX, Malformed, type OtlpEncoding, type SplitRecord } from './encoding.ts';
+import {
+  type Encoded,
+  FIELDS_MAX,
+  Malformed,
+  type OtlpEncoding,
+  type SplitRecord,
+  type Visitor,
+} from './encoding.ts';
 import type { LogRecord } from './messages.ts';
 import {
   fieldsHeaderOf,
@@ -19,7 +26,7 @@ import {
   textIn,
   withoutReader,
 } from './record.ts';
-import { inCluster } from './remote.ts';
+import { inCluster, nodeIn } from './remote.ts';
 
 export { JSON_ENCODING } from './json.ts';
 export { PROTOBUF_ENCODING } from './protobuf.ts';
@@ -51,16 +58,35 @@ export function* readLogs(
 ): Steps<number> {
   if (body.length === 0) return 0;
   const logs = new Logs(router, cluster);
+  yield* eachResource(encoding, body, router.main.recordBytes, (item) => logs.addResource(item));
+  return logs.rejected;
+}
+
+/** Reads a remote cluster's list of its nodes. Throws invalid-request. */
+export function* readNodes(encoding: OtlpEncoding, body: Buffer, maxBytes: number): Steps<string[]> {
+  const nodes: string[] = [];
+  let count = 0;
+  yield* eachResource(encoding, body, maxBytes, function* (item) {
+    count += 1;
+    if (count > REMOTE_NODES_MAX)
+      throw new LoggerError('invalid-request', `a cluster may list up to ${REMOTE_NODES_MAX} nodes`);
+    const node = nodeIn(yield* item.decode('ResourceLogs'));
+    if (node !== null) nodes.push(node);
+    yield;
+  });
+  return nodes;
+}
+
+function* eachResource(encoding: OtlpEncoding, body: Buffer, maxBytes: number, visit: Visitor): Steps<void> {
   try {
-    const request = yield* encoding.open(body, router.main.recordBytes);
-    yield* request.each('ExportLogsServiceRequest', (item) => logs.addResource(item));
+    const request = yield* encoding.open(body, maxBytes);
+    yield* request.each('ExportLogsServiceRequest', visit);
   } catch (cause) {
     if (!(cause instanceof Malformed)) throw cause;
     throw new LoggerError('invalid-request', `the body is not an OTLP request with logs: ${cause.message}`, {
       cause,
     });
   }
-  return logs.rejected;
 }
 
 /** What the records of one scope share. */

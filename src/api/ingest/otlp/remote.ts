@@ -10,6 +10,7 @@ const CLUSTER = 'k8s.cluster.name';
 const ATTRIBUTES_MAX = 1000;
 /** The longest name of a pod label has 331 characters with its prefix. */
 const PLAIN_KEY = /^\P{Cc}{1,400}$/u;
+const NODE_NAME = /^[a-z0-9.-]{1,253}$/;
 
 const isKept = ({ key }: KeyValue): boolean =>
   typeof key === 'string' && key !== CLUSTER && PLAIN_KEY.test(key);
@@ -18,6 +19,12 @@ const isKept = ({ key }: KeyValue): boolean =>
 function flat(value: AnyValue | null | undefined): AnyValue {
   const isNested = value && (Object.hasOwn(value, 'arrayValue') || Object.hasOwn(value, 'kvlistValue'));
   return isNested ? { stringValue: anyOf(value) } : (value ?? {});
+}
+
+/** Null unless the resource has a name that Kubernetes allows for a node. The name appears in metrics and warnings. */
+export function nodeIn(fields: Decoded['ResourceLogs'] | null): string | null {
+  const name = fields?.resource?.attributes?.find(({ key }) => key === 'k8s.node.name')?.value?.stringValue;
+  return typeof name === 'string' && NODE_NAME.test(name) ? name : null;
 }
 
 export function inCluster(

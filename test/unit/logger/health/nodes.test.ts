@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { nodesCheck } from '../../../../src/logger/health/nodes.ts';
+import { nodesCheck, remoteNodesCheck } from '../../../../src/logger/health/nodes.ts';
 
 /** A cluster whose API server lists one node on each page. `after` lets minutes pass, in each of which these nodes are heard. */
 function cluster(names: string[], selector = 'kubernetes.io/os=linux', tolerated?: string) {
@@ -86,4 +86,53 @@ test('a logger that leads again lists the nodes at once, and has heard none of t
   state.leads = true;
   await check.find();
   assert.deepEqual(Object.fromEntries(check.silences()), { a: null, b: null });
+});
+
+/** `after` lets minutes pass, in each of which the clusters list their nodes, and the nodes `CLUSTER/NODE` are heard. */
+function central() {
+  const state = { leads: true, nowMs: 0 };
+  const check = remoteNodesCheck(
+    () => state.leads,
+    () => state.nowMs,
+  );
+  function after(minutes: number, lists: Record<string, string[]>, heard: string[] = []) {
+    for (let minute = 0; minute < minutes; minute++, state.nowMs += 60_000) {
+      for (const [name, nodes] of Object.entries(lists)) check.list(name, nodes);
+      for (const one of heard) check.hear(...(one.split('/') as [string, string]));
+      check.find();
+    }
+    return check.find();
+  }
+  return { state, after, check };
+}
+
+test('a silent remote node is named until it is heard or gone, whatever other clusters send', () => {
+  const { after } = central();
+  const lists = { prod: ['a', 'b'], staging: ['b'] };
+  assert.equal(after(5, lists, ['prod/a', 'staging/b']), null);
+  assert.equal(after(1, lists, ['prod/a', 'staging/b']), 'No lines arrive from 1 of 2 nodes of prod: b');
+  assert.equal(after(1, lists, ['prod/b']), null);
+  assert.equal(
+    after(6, lists, ['prod/b']),
+    'No lines arrive from 1 of 2 nodes of prod: a; and from 1 of 1 nodes of staging: b',
+  );
+  assert.equal(after(1, { prod: ['b'], staging: [] }), null);
+});
+
+test('no node is expected of a cluster that does not list them, or no longer does, or by a follower', () => {
+  const { state, after, check } = central();
+  assert.equal(after(1, {}, ['old/a']), null);
+  assert.equal(after(10, {}), null);
+  assert.notEqual(after(6, { prod: ['a'] }), null);
+  assert.deepEqual([after(2, {}), check.silences()], [null, []]);
+  after(1, { prod: ['a'] }, ['prod/a', 'prod/unlisted']);
+  assert.deepEqual(check.silences(), [['prod', 'a', 60_000]]);
+  state.leads = false;
+  assert.deepEqual([check.find(), check.silences()], [null, []]);
+});
+
+test('a cluster with many silent nodes leaves room in the warning for the next', () => {
+  const many = Array.from({ length: 5000 }, (_, at) => `node-${at}`);
+  const message = central().after(6, { prod: many, staging: ['a'] });
+  assert.match(message.slice(0, 500), /5000 of 5000 nodes of prod: node-0, .*…; and from .* staging: a$/);
 });

@@ -77,6 +77,7 @@ async function leaderParts(t: TestContext) {
       ['prod', 70_000],
       ['new', 0],
     ],
+    remoteNodes: { silences: () => [['prod', 'far', 30_000]] },
     nodes: {
       silences: () => [
         ['heard', 60_000],
@@ -146,7 +147,7 @@ test('a leader shows the last changes of the leader, and when it heard each node
   const { scrape } = await scraped(t);
   t.mock.method(Date, 'now', () => 100_000);
   const shown = [...(await scrape())].filter(([name]) =>
-    /^(critical_node|leadership_(fault|start|write)|node_heard|remote_cluster)_/.test(name),
+    /^(critical_node|leadership_(fault|start|write)|node_heard|remote_(cluster|node))_/.test(name),
   );
   assert.deepEqual(Object.fromEntries(shown), {
     'leadership_start_timestamp_seconds{epoch="2",leader="b",reason="start"}': 1,
@@ -158,6 +159,7 @@ test('a leader shows the last changes of the leader, and when it heard each node
     'node_heard_timestamp_seconds{collected_node="unheard"}': 0,
     'remote_cluster_heard_timestamp_seconds{remote_cluster="prod"}': 70,
     'remote_cluster_heard_timestamp_seconds{remote_cluster="new"}': 0,
+    'remote_node_heard_timestamp_seconds{remote_cluster="prod",collected_node="far"}': 70,
   });
 });
 
