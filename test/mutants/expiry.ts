@@ -36,7 +36,7 @@ export const EXPIRY_MUTANTS = mutantsOf({
   ],
   'expiry: a fetched file stays on the volume': [FETCHED, `${PURGE},`, '', fetched],
   'expiry: a second write deletes a fetched file': [FETCHED, 'noDisposeOnSet: true,', '', fetched],
-  'expiry: a deleted pod stays in memory': [PODS, `, ${PURGE}`, '', pods],
+  'expiry: a deleted pod stays in memory': [PODS, `${PURGE},`, '', pods],
   'expiry: a trim keeps all blocks': [BLOCKS, 'cache.trim();', 'void cache;', blocks],
   'expiry: the use of a block does not count': [BLOCKS, 'entry.usedMs = performance.now();', '', blocks],
   'expiry: a full cache keeps its entries': [
