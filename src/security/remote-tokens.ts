@@ -7,6 +7,9 @@ import { CLUSTER_NAME } from '../contract/rbac.ts';
 import { messageOf } from '../errors.ts';
 import { digestOf, filesIn, linesOf, MAX_TOKENS, type RemoteTokens } from './tokens.ts';
 
+/** Errors of the process, which say nothing about a file. */
+const SHORTAGES: readonly unknown[] = ['EMFILE', 'ENFILE', 'ENOMEM'];
+
 const alone = (words: readonly string[]): object | string =>
   words.length === 0 ? {} : "nothing may follow a remote cluster's token";
 
@@ -15,7 +18,7 @@ async function digestsIn(file: string): Promise<string[]> {
   return [...new Set(lines.map(({ token }) => digestOf(token)))];
 }
 
-/** Returns `last` if nothing has changed. Rejects only if there is no `last` and the directory cannot be read. */
+/** Returns `last` if nothing has changed. Rejects only in a shortage, or if there is no `last` and the directory cannot be read. */
 export async function readRemoteTokens(
   directory: string,
   last: RemoteTokens | null = null,
@@ -23,6 +26,7 @@ export async function readRemoteTokens(
   const digests = new Map<string, readonly string[]>();
   const problems: string[] = [];
   const note = (error: unknown): string[] => {
+    if (SHORTAGES.includes((error as NodeJS.ErrnoException).code)) throw error;
     problems.push(messageOf(error));
     return [];
   };

@@ -1,6 +1,7 @@
 // A bad file of tokens cuts off its own remote cluster, and nothing else.
 import assert from 'node:assert/strict';
-import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
+import fs, { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { syncBuiltinESMExports } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -63,4 +64,20 @@ test('a missing directory prevents a start, and later revokes its tokens', async
   const tokens = local.withRemote(await readRemoteTokens(directory, last));
   assert.equal(ownerIn(tokens, 'prod'), undefined);
   assert.match(tokens.problems.join(), /ENOENT/);
+});
+
+test('a lack of file descriptors fails the reading, so that the last tokens stay valid', async (t) => {
+  const directory = await directoryWith(t, {});
+  const last = await readRemoteTokens(directory);
+  for (const name of ['readdir', 'readFile'] as const) {
+    const shortage = Object.assign(new Error('too many open files'), { code: 'EMFILE' });
+    const { mock } = t.mock.method(fs, name, () => Promise.reject(shortage));
+    syncBuiltinESMExports();
+    try {
+      await assert.rejects(readRemoteTokens(directory, last), shortage);
+    } finally {
+      mock.restore();
+      syncBuiltinESMExports();
+    }
+  }
 });
