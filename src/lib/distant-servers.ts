@@ -56,6 +56,8 @@ export function watchAttempts(socket: Socket): void {
     let abandoned: string | undefined;
     let attemptedMs = performance.now();
     let isSettled = false;
+    const isSlow = (): boolean =>
+      performance.now() - attemptedMs >= getDefaultAutoSelectFamilyAttemptTimeout();
     const settle = (slow: string | undefined): void => {
       if (!isSettled) remember(name, slow);
       isSettled = true;
@@ -66,11 +68,12 @@ export function watchAttempts(socket: Socket): void {
     socket.once('connectionAttemptTimeout', (address) => {
       abandoned = address;
     });
-    socket.once('close', () => settle(abandoned));
-    socket.once('connect', () => {
-      const isSlow = performance.now() - attemptedMs >= getDefaultAutoSelectFamilyAttemptTimeout();
-      settle(isSlow ? socket.remoteAddress : undefined);
+    // A quick refusal shows a near server that is down. If a dead address came last, the next connection would wait for it without a limit.
+    socket.on('connectionAttemptFailed', (_address, _port, _family, { code }: NodeJS.ErrnoException) => {
+      if (code === 'ECONNREFUSED' && !isSlow()) settle(undefined);
     });
+    socket.once('close', () => settle(abandoned));
+    socket.once('connect', () => settle(isSlow() ? socket.remoteAddress : undefined));
     (socket as EventEmitter).once(errorMonitor, (error: Error) => {
       // The caller may connect again before this socket has closed.
       settle(abandoned);

@@ -76,6 +76,7 @@ export const REMOTE_MUTANTS = mutantsOf({
     'filesIn(directory)',
     files,
   ],
+  'remote: a lack of file descriptors revokes the tokens': [FILES, "'EMFILE', ", '', files],
   'remote: a file with any name is a cluster': [FILES, 'CLUSTER_NAME.test(name)', 'true', files],
   'remote: a token may have limits': [FILES, 'words.length === 0', 'true', files],
   'remote: the number of tokens has no limit': [FILES, 'count > MAX_TOKENS', 'false', files],
@@ -180,8 +181,15 @@ export const REMOTE_MUTANTS = mutantsOf({
   'distant: the other family comes last': [DISTANT, 'others.slice(0, same.length)', 'others', order],
   'distant: a near address stays last': [
     DISTANT,
-    'isSlow ? socket.remoteAddress : undefined',
+    'isSlow() ? socket.remoteAddress : undefined',
     'socket.remoteAddress',
     order,
   ],
+  'distant: a dead address comes last while a near server restarts': [
+    DISTANT,
+    "code === 'ECONNREFUSED'",
+    'false',
+    order,
+  ],
+  'distant: a late refusal counts as a near server': [DISTANT, ' && !isSlow()', '', order],
 });

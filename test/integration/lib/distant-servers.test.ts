@@ -24,7 +24,7 @@ const SERVER = `
     parentPort.postMessage(server.address().port);
     Atomics.wait(workerData, 0, 0);
   });`;
-const BOTH_ADDRESSES = /127\.0\.0\.1:\d+, .*127\.0\.0\.2/;
+const BOTH_ADDRESSES = /127\.0\.0\.1:\d+, .*127\.255\.255\.255/;
 
 /** The kernel ignores new connections while the backlog is full. A client repeats its first packet after a second. */
 async function slowServer(t) {

@@ -70,6 +70,24 @@ test('an address stays last only while it is slow, and a dead one changes nothin
   assert.deepEqual(connectTo(A, 1), [A, B]);
 });
 
+test('a dead address does not come last while a near server refuses connections', (t) => {
+  let nowMs = 0;
+  t.mock.method(performance, 'now', () => nowMs);
+  function failWith(code: string, tookMs: number): string[] {
+    const socket = connecting('restarting');
+    nowMs += 250;
+    socket.emit('connectionAttemptTimeout', A);
+    socket.emit('connectionAttempt');
+    nowMs += tookMs;
+    socket.emit('connectionAttemptFailed', B, 80, 4, { code });
+    socket.emit('close');
+    return orderOf('restarting', A, B);
+  }
+  assert.deepEqual(failWith('ECONNREFUSED', 1), [A, B]);
+  assert.deepEqual(failWith('ECONNREFUSED', 300), [B, A]);
+  assert.deepEqual(failWith('ENETUNREACH', 1), [B, A]);
+});
+
 test('only the latest names are remembered', () => {
   for (let at = 0; at <= 256; at++) failAfterAbandoning(`host-${at}`, A);
   assert.deepEqual(orderOf('host-0', A, B), [A, B]);
