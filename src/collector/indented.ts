@@ -59,7 +59,10 @@ const HAS_QUIET_LEVEL = startsLike(
   ` *(${TIME})?${levelNearby(QUIET)}`,
   raw` *(${TIME}(?i:${QUIET})\b|(?i:${QUIET}):|I\d{4} )`,
 );
-const HAS_LOUD_LEVEL = startsLike(` *(${TIME})?${levelNearby(LOUD)}`);
+const HAS_LOUD_LEVEL = startsLike(
+  ` *(${TIME})?${levelNearby(LOUD)}`,
+  raw` *(${TIME})?((?i:${LOUD})\b|\w*(Error|Exception): |[WEF]\d{4} )`,
+);
 
 const FRAME = startsLike(raw`(at|from|File) |\.\.\.|---|#\d|(\d+|right): |\S+Exception\b|\[Previous line`);
 const FILE_AND_LINE = /\.[a-z]{1,5}:\d/;

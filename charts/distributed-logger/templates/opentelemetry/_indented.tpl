@@ -134,7 +134,8 @@ Whether such a line begins a record, as a part of compare-deadline. Takes the pa
 {{- $quiet := include "distributed-logger.levelPattern" $names.quiet -}}
 {{- $loud := include "distributed-logger.levelPattern" $names.loud -}}
 {{- $hasQuiet := printf `^ *((%s+)?%s|%s+(?i:%s)\b|(?i:%s):|I\d{4} )` $time $quiet $time $names.quiet $names.quiet -}}
-{{- $isAfterQuiet := printf "deadline[-5] matches `%s` && deadline[-5] not matches `^ *(%s+)?%s`" $hasQuiet $time $loud -}}
+{{- $hasLoud := printf `^ *(%s+)?(%s|(?i:%s)\b|\w*(Error|Exception): |[WEF]\d{4} )` $time $loud $names.loud -}}
+{{- $isAfterQuiet := printf "deadline[-5] matches `%s` && deadline[-5] not matches `%s`" $hasQuiet $hasLoud -}}
 {{- $isAfterLogged := printf "(before == `logged` || deadline[-5] startsWith ` ` && %s)" $isAfterQuiet -}}
 {{- $dividers := list
   "isLogged"
