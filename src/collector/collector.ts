@@ -5,7 +5,7 @@
 import { messageOf } from '../errors.ts';
 import { type Entry, encodeRequests, sizeOf } from '../shipping/otlp.ts';
 import { matchesAny, type TopicSettings, topicOf } from '../shipping/settings.ts';
-import { Container } from './container.ts';
+import { Container, type Position } from './container.ts';
 import { type Files, KUBELET_NAME } from './files.ts';
 import type { PodAttributes, Pods } from './pods.ts';
 import type { Positions, Queue } from './queue.ts';
@@ -200,17 +200,21 @@ export class Collector {
   #pollOne(tracked: Tracked, isGone: boolean, nowMs: number): void {
     const { source, container, lane } = tracked;
     const { pods } = this.#parts;
+    const hasNews = !(isGone && tracked.isGone) && container.poll(nowMs);
     tracked.isGone = isGone;
-    const needsTurn = container.poll(nowMs) || isGone;
     const pod = pods?.find(source.names.directory);
     const isUnknown = pods === null || (pods.isListed && nowMs - tracked.foundMs >= POD_WAIT_MS);
     if (pod !== undefined) source.identify(pod);
     else if (isUnknown && !source.isIdentified) source.identify(NO_ATTRIBUTES);
-    if (!needsTurn || !source.isIdentified) return;
-    lane.waiting.add(tracked);
+    if (!hasNews && !isGone) return;
+    const { unreadBytes } = container.files;
     // Even without a turn: the position says how much is unread.
-    if (container.files.unreadBytes !== this.#parts.queue.positions.get(tracked.key)?.unreadBytes)
+    if (unreadBytes !== this.#parts.queue.positions.get(tracked.key)?.unreadBytes)
       lane.changed.set(tracked.key, tracked);
+    if (!source.isIdentified) return;
+    // Finishing it needs no room in the queue.
+    if (isGone && unreadBytes === 0 && this.#failed === null) this.#turn(tracked, nowMs);
+    else lane.waiting.add(tracked);
   }
 
   /** Closes the files of the container with the most bytes first. Only a container with a backlog can have any. */
@@ -222,11 +226,20 @@ export class Collector {
     );
     while (sized.reduce((sum, { bytes }) => sum + bytes, 0) > this.#limits.deletedBytes) {
       const largest = sized.reduce((most, other) => (other.bytes > most.bytes ? other : most));
-      const { container, source, lane, key } = largest.one;
+      const { container, lane, key } = largest.one;
       container.files.releaseDeleted();
       largest.bytes = container.files.deletedBytes;
-      if (source.isIdentified) lane.changed.set(key, largest.one);
+      lane.changed.set(key, largest.one);
     }
+  }
+
+  /** Undefined if it cannot be saved yet: a notice must be saved with it, and needs the pod. */
+  #positionOf({ source, container }: Tracked): Position | undefined {
+    if (!source.isIdentified && container.files.losses.length > 0) return undefined;
+    const before = container.heldChars;
+    const position = container.position();
+    this.#heldChars += container.heldChars - before;
+    return source.isCollected ? position : { ...position, unreadBytes: 0 };
   }
 
   #hasRoom(lane: Lane, fillsQueue: boolean): boolean {
@@ -289,9 +302,8 @@ export class Collector {
     if (this.#failed !== null && this.#failed !== lane) return;
     const positions: Positions = {};
     for (const [key, tracked] of lane.changed) {
-      const before = tracked?.container.heldChars ?? 0;
-      const position = tracked?.container.position() ?? null;
-      this.#heldChars += (tracked?.container.heldChars ?? 0) - before;
+      const position = tracked && this.#positionOf(tracked);
+      if (position === undefined) continue;
       if (JSON.stringify(position) !== JSON.stringify(queue.positions.get(key) ?? null))
         positions[key] = position;
     }

@@ -5,10 +5,9 @@ import type { Files } from './files.ts';
 import { LINE_FEED, type Part, parsePart, STDERR, STDOUT, type Stream, secondsOfHead } from './format.ts';
 import { Joiner } from './join.ts';
 import type { Line, Time } from './line.ts';
-import { type Chunk, type FilePosition, type Loss, Rotations } from './rotations.ts';
+import { type Chunk, type Loss, type Place, Rotations } from './rotations.ts';
 
-export interface Position {
-  readonly files: readonly FilePosition[];
+export interface Position extends Place {
   /** What is known to be lost if the files are gone after a restart. */
   readonly unreadBytes: number;
   /** The time of the latest line. */
@@ -28,6 +27,8 @@ const LINE_MAX_BYTES = 256 * 1024;
 /** After this silence, a stream passes on all that it holds. A program's last output may lack its line feed. */
 const PARTS_WAIT_MS = 5000;
 const DAMAGED = 2;
+/** For a notice about a log without any readable time. It is before the creation of any namespace. */
+const UNKNOWN_SECONDS = 1;
 
 export class Container {
   readonly #rotations: Rotations;
@@ -42,14 +43,14 @@ export class Container {
   #damagedEnd = 0;
 
   constructor(files: Files, path: string, saved: Position | undefined, joins: boolean, listener: Listener) {
-    this.#rotations = new Rotations(files, path, saved?.files ?? []);
+    this.#rotations = new Rotations(files, path, saved ?? { files: [] });
     this.#saved = saved;
     this.#listener = listener;
     this.#streams = [new Assembler(STDOUT, joins, listener), new Assembler(STDERR, joins, listener)];
     this.#latest = { seconds: saved?.seconds ?? 0, nanos: 0 };
   }
 
-  get files(): Pick<Rotations, 'unreadBytes' | 'deletedBytes' | 'releaseDeleted'> {
+  get files(): Pick<Rotations, 'unreadBytes' | 'deletedBytes' | 'releaseDeleted' | 'losses'> {
     return this.#rotations;
   }
 
@@ -96,9 +97,9 @@ export class Container {
     const from = Math.min(this.#rotations.end, this.#heldFrom, this.#long?.start ?? Infinity);
     const [stdout, stderr] = this.#streams;
     return {
-      files: this.#rotations.positions(from, [stdout.passedEnd, stderr.passedEnd, this.#damagedEnd]),
+      ...this.#rotations.place(from, [stdout.passedEnd, stderr.passedEnd, this.#damagedEnd]),
       unreadBytes: this.#rotations.unreadBytes + this.heldChars,
-      seconds: this.#latest.seconds,
+      seconds: this.#lossTime.seconds,
     };
   }
 
@@ -115,10 +116,13 @@ export class Container {
   }
 
   #report(loss: Loss): void {
-    const head = this.#rotations.head;
-    const time =
-      this.#latest.seconds > 0 || head === null ? this.#latest : { seconds: secondsOfHead(head), nanos: 0 };
-    this.#listener.onLoss(loss, time);
+    this.#listener.onLoss(loss, this.#lossTime);
+  }
+
+  /** Never 0, which the loggers would replace with the present. */
+  get #lossTime(): Time {
+    if (this.#latest.seconds > UNKNOWN_SECONDS) return this.#latest;
+    return { seconds: secondsOfHead(this.#rotations.head ?? '0') || UNKNOWN_SECONDS, nanos: 0 };
   }
 
   #parse({ bytes, start, marks, isPiece, isFileEnd }: Chunk, nowMs: number): void {

@@ -1,12 +1,16 @@
 // Runs the collector in real time: it calls the polls and turns, and sends the queue, one request at a time for each topic.
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ShippingMetrics } from '../shipping/metrics.ts';
-import { sequelOf } from '../shipping/rejections.ts';
-import type { Sender } from '../shipping/sender.ts';
+import type { Request } from '../shipping/otlp.ts';
+import { type Sequel, sequelOf } from '../shipping/rejections.ts';
+import type { Address, Sender } from '../shipping/sender.ts';
+import type { Settings } from '../shipping/settings.ts';
 import { type Collector, POLL_MS, type Warn } from './collector.ts';
+import { redirect } from './former-topics.ts';
 import type { Queue } from './queue.ts';
 
 interface DriverParts {
+  readonly settings: Pick<Settings, 'topics'>;
   readonly collector: Collector;
   readonly queue: Queue;
   readonly sender: Sender;
@@ -15,8 +19,10 @@ interface DriverParts {
 }
 
 const RETRY_MS = 1000;
-/** For reading what only this process still has, and again for sending it. What is left waits for the next start. */
-const STOP_WAIT_MS = 2000;
+/** For reading what only this process still has, and then for sending it. Kubernetes kills the pod after 30 s. */
+const STOP_WAIT = { readingMs: 20_000, sendingMs: 2000 };
+/** The queue of a former topic goes first, because it may end up in a current one. */
+const FORMER_WAIT_MS = 30_000;
 const { signal: NEVER } = new AbortController();
 
 export class Driver {
@@ -25,6 +31,7 @@ export class Driver {
   readonly #parts: DriverParts;
   /** By the header Dlog-Topic. */
   readonly #sending = new Map<string, Promise<void>>();
+  readonly #startedMs = performance.now();
   #pollMs = 0;
   #cancel = (): void => {};
   #isStopping = false;
@@ -40,9 +47,9 @@ export class Driver {
     this.#isStopping = true;
     this.#cancel();
     const startedMs = performance.now();
-    this.collector.stop(startedMs, () => performance.now() - startedMs < STOP_WAIT_MS);
+    this.collector.stop(startedMs, () => performance.now() - startedMs < STOP_WAIT.readingMs);
     this.#startSending();
-    await Promise.race([Promise.all(this.#sending.values()), sleep(STOP_WAIT_MS)]);
+    await Promise.race([Promise.all(this.#sending.values()), sleep(STOP_WAIT.sendingMs)]);
   }
 
   #step(): void {
@@ -64,22 +71,39 @@ export class Driver {
     }
   }
 
+  #isCurrent(topic: string): boolean {
+    return this.#parts.settings.topics.some(({ header }) => header === topic);
+  }
+
   #startSending(): void {
-    for (const topic of this.queue.topics)
-      if (this.queue.batchesOf(topic) > 0 && !this.#sending.has(topic))
-        this.#sending.set(
-          topic,
-          this.#send(topic).finally(() => this.#sending.delete(topic)),
-        );
+    const waiting = this.queue.topics.filter((topic) => this.queue.batchesOf(topic) > 0);
+    const former = waiting.filter((topic) => !this.#isCurrent(topic));
+    const isEarly = performance.now() - this.#startedMs < FORMER_WAIT_MS;
+    for (const topic of isEarly && former.length > 0 ? former : waiting) {
+      if (this.#sending.has(topic)) continue;
+      const sending = this.#send(topic).finally(() => this.#sending.delete(topic));
+      this.#sending.set(topic, sending);
+    }
+  }
+
+  async #deliver(address: Address, request: Request): Promise<Sequel> {
+    const { sender, settings } = this.#parts;
+    if (this.#isCurrent(address.topic))
+      return sequelOf(request, await sender.send(address, request, NEVER), Date.now());
+    const outcome = await sender.sendUnlessRefused(address, request, NEVER);
+    if (outcome !== null) return sequelOf(request, outcome, Date.now());
+    const redirected = redirect(address, request, settings, Date.now());
+    return Array.isArray(redirected)
+      ? { requests: redirected, lostRecords: 0 }
+      : this.#deliver(redirected, request);
   }
 
   async #send(topic: string): Promise<void> {
-    const { sender, metrics, warn } = this.#parts;
+    const { metrics, warn } = this.#parts;
     for (;;) {
       const next = await this.#insist(() => this.queue.next(topic));
       if (next === null) return;
-      const outcome = await sender.send(next.address, next.request, NEVER);
-      const { requests, lostRecords } = sequelOf(next.request, outcome, Date.now());
+      const { requests, lostRecords } = await this.#deliver(next.address, next.request);
       await this.#insist(() => this.queue.settle(topic, requests));
       if (lostRecords > 0) {
         metrics.countLosses('rejected', lostRecords);

@@ -9,7 +9,7 @@ import { ApiClient, changesOf, WATCH_DEADLINE_MS } from '../kubernetes/index.ts'
 import { type DirectoryLock, DirectoryLockedError, lockDirectory } from '../lib/directory-lock.ts';
 import { jsonLog } from '../lib/json-log.ts';
 import { startProbes } from '../lib/probes.ts';
-import { type Running, runProgram } from '../lib/program.ts';
+import { EXIT_SOFTWARE, type Running, runProgram } from '../lib/program.ts';
 import { RateLimitedLog } from '../lib/rate-limited-log.ts';
 import { createMask } from '../shipping/mask.ts';
 import { createMetrics } from '../shipping/metrics.ts';
@@ -66,7 +66,14 @@ async function start(environment: NodeJS.ProcessEnv): Promise<Running> {
   void openQueue(join(settings.stateDirectory, nodeName, 'builtin'), onDamage, prepare).then((queue) => {
     const isDown = (topic: string): boolean => sender.isDown(topic);
     const parts = { ...rules, files, queue, pods, isDown, dateMs: Date.now, warn };
-    driver = new Driver({ collector: new Collector(parts, performance.now()), queue, sender, metrics, warn });
+    driver = new Driver({
+      settings,
+      collector: new Collector(parts, performance.now()),
+      queue,
+      sender,
+      metrics,
+      warn,
+    });
   });
   const notReady = (): string | null => {
     if (driver === undefined) return 'the state directory is not usable yet';
@@ -114,6 +121,12 @@ async function matcherOf(sources: readonly string[]): Promise<Rules['isExcluded'
   return (text) => expressions.some((expression) => expression.test(text));
 }
 
+/** What is in memory no longer matches the disk. The next start reads the log files again from what is left. */
+function exitForDeletion(): never {
+  process.stderr.write('the queue in collector.hostPath was deleted, so the collector starts again\n');
+  process.exit(EXIT_SOFTWARE);
+}
+
 /** Waits for as long as another collector uses the directory, as during a rollout, or the disk is full or read-only. */
 async function openQueue(
   directory: string,
@@ -124,7 +137,7 @@ async function openQueue(
     try {
       mkdirSync(directory, { recursive: true, mode: 0o700 });
       if (locks.length === 0) locks.push(await lockDirectory(directory));
-      const queue = new Queue(storeIn(directory), onDamage);
+      const queue = new Queue(storeIn(directory, exitForDeletion), onDamage);
       await prepare(queue);
       return queue;
     } catch (error) {

@@ -2,16 +2,24 @@
 // compressing and deleting it change nothing. Offsets without a file count through all files, and are valid only in this process.
 import type { LossReason } from '../shipping/metrics.ts';
 import type { Files, OpenFile } from './files.ts';
-import { headOf, LINE_FEED, secondsOfHead } from './format.ts';
+import { headOf, LINE_FEED } from './format.ts';
+import { isSameFile, type Opened, openAll, readHead } from './open-all.ts';
 
 /** For stdout, for stderr and for damaged lines: a line that ends at or before this offset is in the queue already. */
 export type Marks = readonly [stdout: number, stderr: number, damaged: number];
 
-/** Where to continue in one file after a restart. `from` is the start of a line, or REPORTED. */
+/** Where to continue in one file after a restart. `from` is the start of a line. */
 export interface FilePosition {
   readonly head: string;
   readonly from: number;
   readonly marks?: Marks;
+}
+
+export interface Place {
+  /** The first file that is not finished, and the later ones that have marks. */
+  readonly files: readonly FilePosition[];
+  /** The heads of finished files. Neither names nor times show those, because a clock can go back. An imported place has none. */
+  readonly done?: readonly string[];
 }
 
 export interface Loss {
@@ -32,9 +40,10 @@ export interface Chunk {
 }
 
 interface LogFile {
-  /** Null once it is finished. It stays in the list while a held line begins in it, or while no later file has a head. */
+  /** Null once it is finished. It stays in the list while a held line begins in it. */
   file: OpenFile | null;
   head: string | null;
+  readonly name: string | null;
   /** The offset of its start in the log. Infinity until it is reached. */
   base: number;
   offset: number;
@@ -50,8 +59,8 @@ export const TURN_BYTES = 64 * 1024;
 const PIECE_BYTES = 256 * 1024;
 /** containerd finishes its writes to the old file while it already writes to the new one (`ReopenContainerLog`). */
 const ROTATION_GRACE_MS = 1000;
-/** The file is gone, and the log has a notice of that. */
-const REPORTED = -1;
+/** Beyond those that the directory had at the last search. A listing can miss a file that is being renamed. */
+const SPARE_HEADS = 3;
 const NO_MARKS: Marks = [0, 0, 0];
 const EMPTY: Chunk = { bytes: Buffer.alloc(0), start: 0, marks: NO_MARKS, isPiece: false, isFileEnd: false };
 
@@ -69,16 +78,19 @@ export class Rotations {
   /** Oldest first. */
   #logs: LogFile[] = [];
   /** Null once the files have been found. */
-  #saved: readonly FilePosition[] | null;
+  #saved: Place | null;
+  /** Oldest first. */
+  #done: readonly string[];
   /** What the directory looked like when it was last searched. */
   #searched: string | null = null;
   /** The end of what has been read. */
   #end = 0;
 
-  constructor(files: Files, path: string, saved: readonly FilePosition[]) {
+  constructor(files: Files, path: string, saved: Place) {
     this.#files = files;
     this.#path = path;
     this.#saved = saved;
+    this.#done = saved.done ?? [];
   }
 
   get end(): number {
@@ -172,7 +184,7 @@ export class Rotations {
   /** logrotate's copytruncate empties a file in place, and it may have grown again since. */
   #wasTruncated(log: LogFile, file: OpenFile): boolean {
     if (log.head === null || headOf(file) === log.head) return false;
-    this.#logs.splice(this.#logs.indexOf(log) + 1, 0, logOf(file));
+    this.#logs.splice(this.#logs.indexOf(log) + 1, 0, logOf({ file, head: readHead(file), name: null }));
     log.file = null;
     this.losses.push({
       reason: 'deleted',
@@ -182,9 +194,9 @@ export class Rotations {
     return true;
   }
 
-  /** The space that the node gets back if all deleted files are closed. */
+  /** The space that the node gets back if all deleted files are closed. Each counts as at least one turn, which bounds their number. */
   get deletedBytes(): number {
-    return this.#deleted().reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
+    return this.#deleted().reduce((sum, { sizeBytes }) => sum + Math.max(sizeBytes, TURN_BYTES), 0);
   }
 
   /** Closes one deleted file. That loses nothing if the kubelet still has a compressed copy. */
@@ -236,116 +248,78 @@ export class Rotations {
   }
 
   /** `from` is the start of the oldest line that is not in the queue, and `marks` tell which of the later ones are. */
-  positions(from: number, marks: Marks): readonly FilePosition[] {
+  place(from: number, marks: Marks): Place {
     if (this.#saved !== null) return this.#saved;
-    for (const log of this.#logs) if (log.file !== null) log.head ??= readHead(log.file);
     const isPassed = (log: LogFile): boolean => log.file === null && log.base + log.offset <= from;
-    const firstNeeded = this.#logs.findIndex((log) => !isPassed(log) && log.head !== null);
-    const lastKnown = this.#logs.findLastIndex((log) => log.head !== null);
-    this.#logs = this.#logs.filter(
-      (log, at) => !isPassed(log) || at >= (firstNeeded < 0 ? lastKnown : firstNeeded),
-    );
-    const positions: FilePosition[] = [];
+    this.#done = [...this.#done, ...this.#logs.filter(isPassed).flatMap(idOf)];
+    this.#logs = this.#logs.filter((log) => !isPassed(log));
+    const files: FilePosition[] = [];
     for (const log of this.#logs) {
+      if (log.file !== null) log.head ??= readHead(log.file);
       if (log.head === null) continue;
       const within = (offset: number): number => Math.min(Math.max(0, offset - log.base), log.offset);
       const own = mapMarks(log.marks, (mark, at) => Math.max(mark, within(marks[at])));
       const start = log.base === Infinity ? log.offset : within(from);
-      if (own.some((mark) => mark > start && start !== REPORTED))
-        positions.push({ head: log.head, from: start, marks: own });
-      else if (positions.length === 0) positions.push({ head: log.head, from: start });
+      if (own.some((mark) => mark > start)) files.push({ head: log.head, from: start, marks: own });
+      else if (files.length === 0) files.push({ head: log.head, from: start });
     }
-    return positions;
+    return { files, done: this.#done };
   }
 
-  /** Opens the files that follow the known ones, or after a restart those from the saved position on. */
+  /** Adds the files that are neither finished nor open yet. */
   #search(liveInode: number | undefined): void {
     const state = `${liveInode} ${this.#files.rotationsOf(this.#path)}`;
     if (state === this.#searched && liveInode === undefined) return;
-    for (const log of this.#logs) if (log.file !== null) log.head ??= readHead(log.file);
-    const [first] = this.#saved ?? [];
-    const known = first?.head ?? this.#logs.findLast(({ head }) => head !== null)?.head ?? null;
-    const { logs, isContinuous } = this.#openBackTo(first?.head);
+    const all = openAll(this.#files, this.#path);
     this.#searched = state;
-    if (first && logs.length === 0) return;
-    // Without the known file, only their times show which files are later. A power cut can empty a file and leave the earlier ones.
-    const isEarlier = ({ head, file }: LogFile): boolean =>
-      !isContinuous && known !== null && head !== null && file?.inode !== liveInode && isBefore(head, known);
-    for (const log of logs.filter(isEarlier)) this.#finish(log);
-    const added = logs.filter(({ file }) => file !== null);
-    const mayLackFiles = first ? first.from !== REPORTED : known !== null && added.length > 1;
-    if (!isContinuous && mayLackFiles)
+    const saved = this.#saved?.files[0]?.head;
+    if (saved !== undefined && all.length === 0) return;
+    if (saved !== undefined && this.#saved?.done === undefined) this.#done = before(saved, all).flatMap(idOf);
+    for (const log of this.#logs) if (log.file !== null) log.head ??= readHead(log.file);
+    const known = new Set([...this.#done, ...this.#logs.flatMap(idOf)]);
+    const isNew = (one: Opened): boolean =>
+      !idOf(one).some((id) => known.has(id)) && !this.#logs.some((log) => isSameFile(one, log));
+    const added = all.filter(isNew);
+    for (const one of all) if (!added.includes(one)) one.file.close();
+    // An open file is complete, so only the files between it and a rotated one can be missing.
+    const latest = saved ?? (added.length > 1 ? this.#logs.at(-1)?.head : null);
+    if (latest && !all.some(({ head }) => head === latest))
       this.losses.push({
         reason: 'deleted',
         message: 'a log file was deleted before it was read to its end',
         bytes: null,
       });
-    // The missing file stays the position until a later one has a head.
-    if (first && !isContinuous)
-      this.#logs.push({ ...logOf(null), head: first.head, base: 0, offset: REPORTED });
-    for (const log of added) this.#resume(log);
-    this.#logs.push(...added);
+    this.#logs.push(...added.map((one) => this.#resumed(logOf(one))));
     this.#saved = null;
+    const listed = new Set(all.flatMap(idOf));
+    this.#done = this.#done.filter((id, at) => listed.has(id) || at >= this.#done.length - SPARE_HEADS);
   }
 
-  /** Walks from the newest file back to a known one, or to `savedHead`, whose file it includes. The result has the oldest first. */
-  #openBackTo(savedHead: string | undefined): { logs: LogFile[]; isContinuous: boolean } {
-    const logs: LogFile[] = [];
-    try {
-      for (const file of this.#newestFirst()) {
-        const log = logOf(file);
-        const isSame = (other: LogFile): boolean =>
-          other.file?.inode === file.inode || (log.head !== null && other.head === log.head);
-        const isKnown = this.#logs.some(isSame);
-        if (isKnown || logs.some(isSame)) file.close();
-        else logs.unshift(log);
-        if (isKnown || log.head === savedHead) return { logs, isContinuous: true };
-      }
-      return { logs, isContinuous: false };
-    } catch (error) {
-      for (const log of logs) this.#finish(log);
-      throw error;
-    }
-  }
-
-  /** The directory is listed after the live file is opened. A rotation in between then shows a file twice, and hides none. */
-  *#newestFirst(): Generator<OpenFile> {
-    const live = this.#files.open(this.#path);
-    if (live !== null) yield live;
-    for (const path of this.#files.rotationsOf(this.#path).toReversed()) {
-      const file = this.#files.open(path) ?? this.#files.open(`${path}.gz`);
-      if (file !== null) yield file;
-    }
-  }
-
-  #resume(log: LogFile): void {
-    const saved = this.#saved?.find(({ head }) => head === log.head);
-    if (saved === undefined) return;
+  #resumed(log: LogFile): LogFile {
+    const saved = this.#saved?.files.find(({ head }) => head === log.head);
+    if (saved === undefined) return log;
     // A power cut can leave a file shorter than what was read from it.
     const limit = log.file?.isCompressed ? Infinity : log.sizeBytes;
-    log.offset = Math.min(Math.max(0, saved.from), limit);
+    log.offset = Math.min(saved.from, limit);
     log.marks = mapMarks(saved.marks ?? NO_MARKS, (mark) => Math.min(mark, limit));
+    return log;
   }
 }
 
-const logOf = (file: OpenFile | null): LogFile => ({
-  file,
-  head: file && readHead(file),
+const logOf = (opened: Opened): LogFile => ({
+  ...opened,
   base: Infinity,
   offset: 0,
-  sizeBytes: file?.stat().sizeBytes ?? 0,
+  sizeBytes: opened.file.stat().sizeBytes,
   marks: NO_MARKS,
   writtenMs: Infinity,
 });
 
-/** An unreadable file has no head. Its first read reports the error. */
-export function readHead(file: OpenFile): string | null {
-  try {
-    return headOf(file);
-  } catch {
-    return null;
-  }
-}
+/** A list with at most one item. */
+const idOf = ({ head, name }: Pick<Opened, 'head' | 'name'>): string[] => [head ?? name ?? []].flat();
 
-const isBefore = (head: string, other: string): boolean =>
-  secondsOfHead(head) > 0 && secondsOfHead(head) < secondsOfHead(other);
+/** The files that precede the one with this head. None if that is gone, because the kubelet deletes the oldest first. */
+function before(head: string, all: readonly Opened[]): Opened[] {
+  const at = all.findIndex((one) => one.head === head);
+  return all.slice(0, Math.max(0, at));
+}

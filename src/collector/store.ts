@@ -28,17 +28,21 @@ export interface Store {
 
 const INCOMING = 'incoming';
 
-function withFile<T>(path: string, flags: string, use: (descriptor: number) => T): T {
-  const descriptor = openSync(path, flags, 0o600);
-  try {
-    return use(descriptor);
-  } finally {
-    closeSync(descriptor);
-  }
-}
-
-export function storeIn(directory: string): Store {
+/** `onDeleted` is called if somebody has deleted the directory or a file that is still needed. */
+export function storeIn(directory: string, onDeleted: () => void): Store {
   const pathOf = (name: string): string => join(directory, name);
+  function withFile<T>(path: string, flags: string, use: (descriptor: number) => T): T {
+    let descriptor: number | undefined;
+    try {
+      descriptor = openSync(path, flags, 0o600);
+      return use(descriptor);
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code === 'ENOENT') onDeleted();
+      throw error;
+    } finally {
+      if (descriptor !== undefined) closeSync(descriptor);
+    }
+  }
   // The former process may have been killed between a rename and its sync.
   withFile(directory, 'r', fsyncSync);
   return {

@@ -61,7 +61,23 @@ export class Sender {
   }
 
   /** Send one request at a time for each topic. Rejects only with the reason of `signal`. */
-  async send(address: Address, request: Request, signal: AbortSignal): Promise<Outcome> {
+  send(address: Address, request: Request, signal: AbortSignal): Promise<Outcome> {
+    return this.#send<never>(address, request, signal, () => undefined);
+  }
+
+  /** Like `send`, but resolves with null if a logger responds that the topic is missing or forbidden. */
+  sendUnlessRefused(address: Address, request: Request, signal: AbortSignal): Promise<Outcome | null> {
+    return this.#send(address, request, signal, (error) =>
+      error instanceof TopicRefusal ? null : undefined,
+    );
+  }
+
+  async #send<Early>(
+    address: Address,
+    request: Request,
+    signal: AbortSignal,
+    endsEarly: (error: unknown) => Early | undefined,
+  ): Promise<Outcome | Early> {
     const { warnings, metrics } = this.#parts;
     const { topic } = address;
     let timeoutMs = TIMEOUT.firstMs;
@@ -74,6 +90,8 @@ export class Sender {
         return outcome;
       } catch (error) {
         signal.throwIfAborted();
+        const early = endsEarly(error);
+        if (early !== undefined) return early;
         if (failures === 1) this.#failingSinceMs.set(topic, performance.now());
         if (performance.now() - startedMs >= timeoutMs) timeoutMs = Math.min(2 * timeoutMs, TIMEOUT.maxMs);
         if (this.isDown(topic)) metrics.countFailed(topic, request.count);
@@ -134,6 +152,7 @@ export class Sender {
 }
 
 class Refusal extends Error {}
+class TopicRefusal extends Refusal {}
 
 /** Throws Refusal unless the response is final. Loggers name each error in a header field. */
 async function outcomeOf(response: IncomingMessage): Promise<Outcome> {
@@ -146,7 +165,8 @@ async function outcomeOf(response: IncomingMessage): Promise<Outcome> {
   const body = await bodyOf(response);
   if (status === 200) return { kind: 'stored', rejected: rejectedIn(body) };
   if (status === 413) return { kind: 'too-large' };
-  throw new Refusal(`responded with status ${status}: ${messageIn(body)}`);
+  const message = `responded with status ${status}: ${messageIn(body)}`;
+  throw status === 403 || status === 404 ? new TopicRefusal(message) : new Refusal(message);
 }
 
 function adviceFor(status: number): string {

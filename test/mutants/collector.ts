@@ -73,8 +73,8 @@ const FAULTS: Faults = {
   ],
   'the collector reads before it knows the pod': [
     COLLECTOR,
-    '!needsTurn || !source.isIdentified',
-    '!needsTurn',
+    'if (!source.isIdentified) return;',
+    '',
     scenarios,
   ],
   'the collector leaves a rotated file at once': [
@@ -89,11 +89,16 @@ const FAULTS: Faults = {
     'false',
     scenarios,
   ],
-  'the collector reads earlier files again': [ROTATIONS, 'isBefore(head, known)', 'false', scenarios],
-  'the collector reports a deleted file at each start': [
+  'the collector reads finished files again': [
     ROTATIONS,
-    'first.from !== REPORTED',
-    'true',
+    'return { files, done: this.#done };',
+    'return { files, done: [] };',
+    scenarios,
+  ],
+  'the collector orders files by their names': [
+    'src/collector/open-all.ts',
+    'one.seconds - other.seconds',
+    '0',
     scenarios,
   ],
   'two of the collector’s requests with equal lines are equal': [

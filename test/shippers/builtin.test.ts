@@ -218,6 +218,31 @@ describe('the built-in collector', ONLY_BUILTIN, () => {
     assert.deepEqual([...selectors], ['spec.nodeName=node-1']);
   });
 
+  test('sends the queue of a mistyped topic to the corrected one, before the newer lines', async (t) => {
+    const node = await setUp(t);
+    const typo = { name: 'typo', header: 'typo', included: ['*'], excluded: [], flushMs: 200 };
+    const lines = numbered('line', 20_000);
+    await node.write('web', lines);
+    const first = await node.collector({ settings: { topics: [typo] } });
+    await first.says(/status 404: unknown-topic/);
+    await first.stop('SIGTERM');
+    await node.write('web', ['last']);
+    await node.collector();
+    assert.deepEqual(textsOf(await node.storedUpTo('last')), [...lines, 'last']);
+  });
+
+  test('exits if its state is deleted, and then sends the log files again', async (t) => {
+    const node = await setUp(t);
+    const collector = await node.collector();
+    await node.write('web', ['one']);
+    await node.storedUpTo('one');
+    await rm(join(node.directory, 'state/node-1'), { recursive: true });
+    await node.write('web', ['two']);
+    await collector.says(/the queue in collector.hostPath was deleted/);
+    await node.collector();
+    assert.deepEqual(textsOf(await node.storedUpTo('two')), ['one', 'one', 'two']);
+  });
+
   test('drops the excluded containers and lines', async (t) => {
     const values = {
       excludeContainers: ['istio-*'],

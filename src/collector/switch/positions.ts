@@ -2,7 +2,8 @@
 import type { Position } from '../container.ts';
 import type { Files, OpenFile } from '../files.ts';
 import { LINE_FEED } from '../format.ts';
-import { type FilePosition, type Marks, readHead } from '../rotations.ts';
+import { readHead } from '../open-all.ts';
+import type { FilePosition, Marks } from '../rotations.ts';
 import type { KnownFile } from './state.ts';
 
 /** Beyond the end of any file. Infinity is no JSON. */

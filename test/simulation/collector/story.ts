@@ -87,7 +87,7 @@ export function playStory(seed, { steps = 300, losesFiles = false } = {}) {
   const random = new Random(seed);
   const limits = {
     batchBytes: random.pick([5000, 200_000]),
-    deletedBytes: losesFiles ? random.pick([0, 50_000]) : Infinity,
+    deletedBytes: losesFiles ? random.pick([0, 150_000]) : Infinity,
     heldChars: random.pick([1000, 2 ** 24]),
   };
   const topics = [topic('pods', ['*'], ['system']), topic('system', ['system'])];

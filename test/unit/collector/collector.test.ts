@@ -96,10 +96,10 @@ describe('fairness', () => {
 
 describe('losses', () => {
   test('deleted files are given up, largest backlog first, with their exact size', () => {
-    const node = new SimulatedNode({ limits: { deletedBytes: 4000 } }).start();
+    const node = new SimulatedNode({ limits: { deletedBytes: 100_000 } }).start();
     node.print(WEB, ['first']);
     node.run(1000);
-    const lost = Buffer.concat(numbered('lost', 100).map((text) => node.line(text)));
+    const lost = Buffer.concat(numbered('lost', 3000).map((text) => node.line(text)));
     node.files.append(WEB, lost);
     node.print(pathOf('job'), ['done']);
     node.rotate(WEB);
@@ -111,6 +111,19 @@ describe('losses', () => {
     assert.ok(node.files.deletedOpenBytes < 100);
     assert.deepEqual(shown(node.run()), ['first', `LOST the collector was too fa ${lost.length}`, 'next']);
     assert.deepEqual(node.textsOf('job'), ['done']);
+  });
+
+  test('Jobs that end while the queue is full keep a bounded number of files open', () => {
+    const node = new SimulatedNode({
+      settings: { queueBytes: 0 },
+      limits: { deletedBytes: 2 ** 20 },
+    }).start();
+    for (const job of numbered('job', 50)) {
+      node.print(pathOf(job), ['done']);
+      node.run(500).files.removeAll('/');
+    }
+    assert.equal(node.run().files.openCount, 16);
+    assert.equal(node.stored.filter(({ text }) => isNotice(text)).length, 34);
   });
 
   test('a deleted file is exchanged for its compressed copy, and nothing is lost', () => {
@@ -195,6 +208,34 @@ describe('losses', () => {
 });
 
 describe('odd files', () => {
+  for (const [cause, stepMs] of [
+    ['daylight saving time ends', 0],
+    ['the clock steps back', -3_600_000],
+  ])
+    test(`no file is read twice when the names of rotations go back because ${cause}`, () => {
+      const node = new SimulatedNode().start();
+      const names = ['022000', '024000', '025500', '021000', '021500'];
+      for (const [at, name] of names.entries()) {
+        const { nowMs } = node;
+        node.nowMs += at < 3 ? 0 : stepMs;
+        node.print(WEB, [name]);
+        node.nowMs = nowMs;
+        node.run().files.rename(WEB, `${WEB}.20261025-${name}`);
+        if (at === 3) node.start();
+      }
+      node.print(WEB, ['live']);
+      assert.deepEqual(node.run().start().run().textsOf('web'), [...names, 'live']);
+    });
+
+  test('files that were rotated while the collector was down are read in the order of their lines', () => {
+    const node = new SimulatedNode();
+    for (const name of ['025500', '021000']) {
+      node.nowMs += 900_000;
+      node.print(`${WEB}.20261025-${name}`, [name]);
+    }
+    assert.deepEqual(node.start().run().textsOf('web'), ['025500', '021000']);
+  });
+
   test('zeros, garbage and a torn last line', () => {
     const node = new SimulatedNode().start();
     node.print(WEB, ['first']);
@@ -422,6 +463,28 @@ describe('pods', () => {
     known.shop_secret_0a = {};
     node.print(pathOf('secret'), ['second']);
     assert.deepEqual([node.run().textsOf('unknown'), node.textsOf('secret')], [['first'], ['second']]);
+  });
+
+  test('a pod that was seen but never read gets a notice with the time of its first line', () => {
+    const pods = podsOf({});
+    const node = new SimulatedNode({ pods }).start();
+    node.print(WEB, ['unread']);
+    node.run().files.removeAll('/');
+    pods.isListed = true;
+    node.start().run(20_000);
+    assert.deepEqual(shown(node), ['LOST the log files were delet 47']);
+    assert.equal(node.stored[0].seconds, START_MS / 1000);
+  });
+
+  test('a pod that has opted out leaves no unread bytes, for which it would get a notice', () => {
+    const known = { shop_web_0a: { 'dlog.collect': 'false' } };
+    const node = new SimulatedNode({ pods: { ...podsOf(known), isListed: true } }).start();
+    node.print(WEB, numbered('line', 5000));
+    node.poll();
+    node.work(1);
+    node.files.removeAll('/');
+    delete known.shop_web_0a;
+    assert.deepEqual(node.start().run(20_000).stored, []);
   });
 
   test('a pod that has opted out gets no notice', () => {

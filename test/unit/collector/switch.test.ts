@@ -66,7 +66,7 @@ function nodeOf(t, changes = {}) {
     pathOf: (path: string) => join(directory, path),
     /** Starts the collector, lets it take so many turns, and sends its queue. */
     async run({ turns = 100, wrap = (store: Store) => store } = {}) {
-      const queue = new Queue(wrap(storeIn(own)), assert.fail);
+      const queue = new Queue(wrap(storeIn(own, assert.fail)), assert.fail);
       const parts = { ...rules, isExcluded, queue, files: new NodeFiles(), log };
       await importState(parts as never);
       const more = { pods: null, isDown: () => true, dateMs: Date.now, warn: assert.fail };
@@ -213,7 +213,7 @@ test('the state of a topic that is no longer configured gives a warning', async 
 });
 
 test('what is imported outlasts a divided request and a snapshot', (t) => {
-  const store = storeIn(nodeOf(t).pathOf('state/node-1/builtin'));
+  const store = storeIn(nodeOf(t).pathOf('state/node-1/builtin'), assert.fail);
   const imported = { version: 7, requests: { pods: { index: 1, crc: 2 } }, copies: {} };
   const address = { topic: 'pods', sender: 'node-1' };
   const request = { body: Buffer.from('lines'), plainBytes: 5, count: 1 };
