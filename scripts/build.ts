@@ -1,5 +1,6 @@
 // `npm run build [DIRECTORY]`: bundles the programs with their dependencies. A logger then loads some 30 files instead of
 // hundreds, and neither the image nor the installed package needs these dependencies (manifest.js).
+import { readFileSync } from 'node:fs';
 import { cp, glob, readFile, rm, writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { build, transform } from 'esbuild';
@@ -74,7 +75,7 @@ await copyLicenses([...Object.keys(metafile.inputs), ...ASSETS.map((asset) => `n
 async function minify(file: string): Promise<void> {
   // esbuild begins the code of each module with a comment that names its file.
   const modules = (await readFile(file, 'utf8')).split(/^(?=\/\/ \S+$)/m);
-  const restored = await Promise.all(modules.map(withConstants));
+  const restored = modules.map(withConstants);
   const { code } = await transform(restored.join(''), {
     // V8 keeps the source text in memory. Names stay, for stack traces.
     minifyWhitespace: true,
@@ -97,10 +98,11 @@ async function minifyAsset(file: string): Promise<void> {
  * esbuild 0.28 turns each top-level `const` and `class` into a `var`, which V8 loads and checks at every use. That makes loops over bytes
  * slower than in the sources, so our own modules get their constants back.
  */
-async function withConstants(bundled: string): Promise<string> {
+function withConstants(bundled: string): string {
   const path = /^\/\/ (src\/\S+\.ts)\n/.exec(bundled)?.[1];
   if (path === undefined) return bundled;
-  const variables = (await readFile(path, 'utf8')).match(/(?<=^(?:export )?let )\w+/gm) ?? [];
+  // One file at a time: an image build may allow only 1,024 open files.
+  const variables = readFileSync(path, 'utf8').match(/(?<=^(?:export )?let )\w+/gm) ?? [];
   // esbuild appends a number to a name that two modules have.
   const isVariable = (name: string): boolean => variables.some((variable) => name.startsWith(variable));
   return bundled.replace(/^var (\w+|\[[\w, ]+\]) =/gm, (declaration, name: string) =>
