@@ -26,18 +26,28 @@ const MEASURED = new RegExp(
 const COUNTED = new RegExp(
   raw`^(?:${NUMBER}|${SWITCH})(?:(?:/| of | out of )\d+)?(?: \(${QUANTITY}\))?(?:${NEXT}(?:${QUANTITY}|${SWITCH}))*[ \t,;.]*$`,
 );
+const ZERO = /^0(?:\.0+)?(?![\d.])/;
+/** As in `ConnectError: 111`. */
+const MAY_BE_CODE = /^[1-9]/;
+/** As in `3 of 1000` and `3 (0.3%)`. */
+const SHARE = /^[\d,]+(?:(?:\/| of | out of )\d| \([\d.]+ ?%)/;
+/** Another counter of the same list, as in `ReadError: 17, WriteError: 0`. */
+const OTHER_COUNTER =
+  /(?:[A-Za-z\d](?:Error|Exception)|\b(?:Passed|Failed|Succeeded|Success|Skipped|Total)) ?[:=]/;
 const HTTP_STATUS_OR_NEGATIVE = /^(?:[45]\d\d(?![\d/])|-)/;
-const WAITED = /^[\d.]+ ?m?s\b/;
 /** Counters rarely have such a name, and errors with a code do: `Error: 17053, Severity: 16`, or `pg.DatabaseError: 1045`. */
 const NAME_WITH_CODE = /^Error$|error$|Exception$|\.\w*Error$/;
-/** As in `java.lang.ArrayIndexOutOfBoundsException: 0`. */
-const QUALIFIED_EXCEPTION = /\.\w*Exception$/;
+/** As in `java.lang.ArrayIndexOutOfBoundsException: 0` and `shop.errors.NotFound: 42`. */
+const QUALIFIED_EXCEPTION = /\.\w*Exception$|^(?:java|scala)\.|\.(?:exceptions?|errors?|exc)\./;
+/** Such a failure can be counted but not measured. Its amount is what went wrong, as in `QuotaExceededError: 105%`. */
+const FAULT = /Timeout|Exceeded|Limit|Full|OutOf|Insufficient|Invalid|Unsupported|Exception$|Rejection$/;
 
 /** `value` is the rest of the line after the label. */
 export function isMeasurement(label: string, value: string): boolean {
   if (QUALIFIED_EXCEPTION.test(label)) return false;
-  if (label.includes('Timeout') && WAITED.test(value)) return false;
-  if (MEASURED.test(value)) return true;
+  const isFault = FAULT.test(label);
+  if (MEASURED.test(value)) return !isFault || ZERO.test(value);
   if (!COUNTED.test(value) || HTTP_STATUS_OR_NEGATIVE.test(value)) return false;
-  return !/^[1-9]/.test(value) || !NAME_WITH_CODE.test(label);
+  if (!MAY_BE_CODE.test(value)) return true;
+  return !NAME_WITH_CODE.test(label) && (OTHER_COUNTER.test(value) || (!isFault && SHARE.test(value)));
 }

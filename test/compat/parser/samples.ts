@@ -82,11 +82,12 @@ function objectOf(random: Random, size: number): Sample {
 }
 
 const MEASURES = ['MeanSquared', 'Position', 'Validation', 'Reprojection', 'L2', 'Read', 'Sync', 'Display'];
-const AMOUNTS = ['0', '17', '0.021', '.5', '-0.3', '1.2e-05', '4.2%', '0.3 m', '12 px', '3ms', 'off', 'NaN'];
+/** A whole number other than zero is missing, because it may be the code of a failure. */
+const AMOUNTS = ['0', '0.021', '.5', '-0.3', '1.2e-05', '4.2%', '0.3 m', '12 px', '3ms', 'off', 'NaN'];
 
 function measurementOf(random: Random): Sample {
   const one = () => `${random.pick(MEASURES)}Error:${random.pick([' ', '  '])}${random.pick(AMOUNTS)}`;
-  const other = () => random.pick([one(), 'R2: 0.91', 'loss=0.2', 'steps: 40']);
+  const other = () => random.pick([one(), 'ReadError: 17', 'R2: 0.91', 'loss=0.2', 'steps: 40']);
   const more = Array.from({ length: random.below(3) }, other);
   return {
     line: [one(), ...more].join(random.pick([', ', ' ', ' | ', ' - ', '; ', '\t'])),
