@@ -11,7 +11,12 @@ const groups = unit('search/named-groups');
 
 export const PARSER_MUTANTS = mutantsOf({
   'parser: a value keeps the space before a bracket': [PAIRS, '.trimEnd()', '', compared],
-  'parser: a value takes the rest of a prefix': [PAIRS, ': withoutRemark(value)', ': value', compared],
+  'parser: a value takes the rest of a prefix': [
+    PAIRS,
+    ': withoutRemark(value, line, bracket)',
+    ': value',
+    compared,
+  ],
   'parser: the pairs of a long line keep their commas': [PAIRS, 'keys < FIELDS_MAX', 'keys < 256', corrected],
   'parser: a measurement is an error': [
     FAILURES,

@@ -27,8 +27,15 @@ const VALUE_CHARS_MAX = 512;
 const KEY_CHARS_MAX = 128;
 const QUANTITY = /^-?[\d.]+(?:[a-zµ%]{1,3}|[KMGT]i?B?)?$/;
 const WORD = /\S*/y;
-/** What ends a list of pairs in the prefix of a line, as in `[tenant=acme, city=oslo - GET /cart]`. */
-const AFTER_LIST = /[ \t](?:[-|/:>=~*#@–—→]+[ \t]|[#(]|(?:GET|HEAD|POST|PUT|PATCH|DELETE|OPTIONS) \/)/;
+const REQUEST = '(?:GET|HEAD|POST|PUT|PATCH|DELETE|OPTIONS) /';
+/** What ends a list of pairs in the prefix of a line, as in `[tenant=acme, city=oslo | main]`. */
+const AFTER_PREFIX_LIST = new RegExp(String.raw`[ \t](?:[-|:–—][ \t]|${REQUEST})`);
+/** Other brackets may be those of an object, as in `Book [id=7, title=War - Peace]`, so only a request ends their list. */
+const AFTER_LIST = new RegExp(String.raw`[ \t][-|:–—][ \t]${REQUEST}`);
+/** What comes before a bracket in the prefix of a line: nothing, a time, a level, a tag or a separator. An escape sequence may precede it. */
+const IN_PREFIX =
+  /^\s*$|(?:(?:^|\s|\[\?\d+[hl])(?:[^\sa-z]+|(?:trace|debug|info|warn|warning|error):?)\s|\]:?)\s*$/;
+const PREFIX_CHARS = 48;
 
 const [SPACE, QUOTE, APOSTROPHE, EQUALS] = [0x20, 0x22, 0x27, 0x3d];
 const ASCII = 0x80;
@@ -65,6 +72,8 @@ interface Brackets {
   hasPair: boolean;
   /** Some of them are braces or follow a name, as in `Order(`. Others may be the prefix of the line, or a remark. */
   isNamed: boolean;
+  /** The position of the latest opening bracket. */
+  from: number;
 }
 
 /** Moves on over the characters [from, to). */
@@ -72,6 +81,7 @@ function advance(brackets: Brackets, line: string, from: number, to: number): vo
   for (let at = from; at < to; at += 1) {
     const kind = lookUp(KINDS, line.charCodeAt(at));
     if (kind === OPENS) {
+      brackets.from = at;
       brackets.depth += 1;
       brackets.isNamed ||= line[at] === '{' || lookUp(IN_KEY, codeAt(line, at - 1)) === BEGINS_KEY;
     } else if (kind === CLOSES && brackets.depth > 0) {
@@ -93,8 +103,6 @@ function endsWord(line: string, from: number): boolean {
 function valueEnd(line: string, from: number, isEnclosed: boolean, inObject: boolean): number {
   const to = Math.min(line.length, from + VALUE_CHARS_MAX);
   let space = -1;
-  /** The first space outside of brackets. */
-  let wordEnd = -1;
   let hasQuote = false;
   let depth = 0;
   for (let at = from; at < to; at += 1) {
@@ -115,10 +123,7 @@ function valueEnd(line: string, from: number, isEnclosed: boolean, inObject: boo
     if (depth > 0) continue;
     // A number stays one in `(tries=3, took=5 ms)` and in `(tries=3, took=5ms in all)`.
     const isNumber = isFirst && QUANTITY.test(line.slice(from, at));
-    if (!inObject || isNumber || line[at - 1] === ':') return at;
-    if (wordEnd < 0) wordEnd = at;
-    // A comma would end a member. So the other words were a sentence, as in `(id=7, city=oslo moved to=rome)`.
-    if (isKeyAt(line, at + 1)) return wordEnd;
+    if (!inObject || isNumber || line[at - 1] === ':' || isKeyAt(line, at + 1)) return at;
   }
   if (depth === 0 && to === line.length && !inObject) return to;
   // A bracket is never closed, so the first word is the value.
@@ -146,8 +151,10 @@ const isPairAfter = (line: string, end: number): boolean =>
   kindAt(line, end) === SEPARATES && isKeyAt(line, end + (isBlankAt(line, end + 1) ? 2 : 1));
 
 /** A value with brackets of its own stays whole, as `[a - b]` does. */
-function withoutRemark(value: string): string {
-  const end = value.search(AFTER_LIST);
+function withoutRemark(value: string, line: string, bracket: number): string {
+  if (!AFTER_PREFIX_LIST.test(value)) return value;
+  const isPrefix = IN_PREFIX.test(line.slice(Math.max(0, bracket - PREFIX_CHARS), bracket));
+  const end = value.search(isPrefix ? AFTER_PREFIX_LIST : AFTER_LIST);
   return end > 0 && !/[([{]/.test(value.slice(0, end)) ? value.slice(0, end) : value;
 }
 
@@ -156,7 +163,7 @@ function unquotedValueAt(
   line: string,
   start: number,
   sign: number,
-  { depth, hasPair, isNamed }: Brackets,
+  { depth, hasPair, isNamed, from: bracket }: Brackets,
 ): string | null {
   const from = sign + 1;
   const isSpaced = isBlankAt(line, start - 1);
@@ -172,7 +179,7 @@ function unquotedValueAt(
   const value = line.slice(from, withoutStop(line, from, end));
   if (!inObject) return value;
   const isMember = isNamed || isPairAfter(line, end);
-  return (isMember ? value : withoutRemark(value)).trimEnd();
+  return (isMember ? value : withoutRemark(value, line, bracket)).trimEnd();
 }
 
 function isPunctuated(line: string, start: number, sign: number): boolean {
@@ -190,7 +197,7 @@ function wordAt(line: string, from: number): string {
 /** The pairs of one line that logfmt.ts misreads or misses, in their order. An object's value is the whole object, and its members are pairs too. */
 export function pairsIn(line: string): Pair[] {
   const pairs: Pair[] = [];
-  const brackets = { depth: 0, hasPair: false, isNamed: false };
+  const brackets = { depth: 0, hasPair: false, isNamed: false, from: 0 };
   let at = 0;
   let keys = 0;
   for (let sign = line.indexOf('='); sign >= 0 && keys < FIELDS_MAX; sign = line.indexOf('=', at)) {

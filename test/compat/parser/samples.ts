@@ -60,11 +60,18 @@ function variationOf(sample: Sample, random: Random): Sample {
 
 const NAMES = ['order', 'city', 'took', 'req.path', 'n_1', 'owner'];
 const WORDS = ['oslo', '7', '0x1002', '1200ms', '-3.5', '/cart', 'ann@example.com', '10.0.0.1:80', 'a-b'];
-const PHRASES = ['New York', 'connection refused'];
-const NAMED = ['Order()', 'Order{}', 'Order[]', 'Order {}'];
+const PHRASES = [
+  'New York',
+  'connection refused',
+  'Main St #12',
+  'SELECT * FROM t',
+  'Editor (guest)',
+  'a -> b',
+];
+const NAMED = ['Order()', 'Order{}', 'Order[]', 'Order {}', 'Order []'];
 const UNNAMED = ['()', '[]'];
 /** What the prefix of a line may have after its pairs. */
-const REMARKS = [' - GET /cart', ' | main', ' -> db', ' GET /cart', ' #12', ' (retry)', ' : start'];
+const REMARKS = [' - GET /cart', ' | main', ' - cached', ' GET /cart', ' : start'];
 
 function objectOf(random: Random, size: number): Sample {
   const names = Array.from({ length: size }, (_, at) => NAMES[at] ?? `f${at}`);
@@ -76,8 +83,10 @@ function objectOf(random: Random, size: number): Sample {
   const valueAt = (at: number) => random.pick(at > 0 && random.chance(0.2) ? PHRASES : WORDS);
   const printed = Object.fromEntries(names.map((name, at) => [name, valueAt(at)]));
   const pairs = names.map((name) => `${name}=${quote}${printed[name]}${quote}`).join(between);
-  const remark = !isNamed && random.chance(0.5) ? random.pick(REMARKS) : '';
-  const line = `stored ${brackets.slice(0, -1)}${padding}${pairs}${remark}${padding}${brackets.at(-1)}`;
+  const mayRemark = !isNamed && !pairs.includes('(');
+  const remark = mayRemark && random.chance(0.5) ? random.pick(REMARKS) : '';
+  const object = `${brackets.slice(0, -1)}${padding}${pairs}${remark}${padding}${brackets.at(-1)}`;
+  const line = remark === '' ? `stored ${object}` : `INFO ${object} stored`;
   return { line, nature: 'object', printed: { ...printed, ...IN_SUFFIXES } };
 }
 
