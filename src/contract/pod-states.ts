@@ -6,6 +6,9 @@
  */
 export const POD_STATE_LABEL = 'dlog:state';
 
+/** On the Events of a pod whose owner is no workload, such as an operator's resource or a node: the kind of that owner. */
+export const OWNER_LABEL = 'dlog:owner';
+
 export const STUCK_STATES = ['unscheduled', 'waiting', 'restarting', 'unready'] as const;
 export type StuckState = (typeof STUCK_STATES)[number];
 /** The field `pod_state`. */

@@ -5,6 +5,14 @@ import { SEARCH_CHANGES, SEARCH_PATTERN, SEARCH_PROGRESS } from './search.ts';
 /** The worst first. */
 export const TROUBLE_KINDS = ['crash', 'kubernetes', 'requests', 'errors', 'silence'] as const;
 
+/** The least first. */
+export const URGENCIES = ['none', 'warning', 'critical'] as const;
+export type Urgency = (typeof URGENCIES)[number];
+
+/** Without an urgency, as from loggers before 0.11.0, the kind decides. */
+export const urgencyOf = ({ kind, urgency }: Pick<TroubleRow, 'kind' | 'urgency'>): Urgency =>
+  urgency ?? (kind === 'crash' || kind === 'kubernetes' ? 'critical' : 'warning');
+
 export const TROUBLE_PARAMETERS = {
   limit: { default: 100, max: 1000 },
   periodMs: 3_600_000,
@@ -33,6 +41,11 @@ const TROUBLE_ROW = object(
     kind: { enum: TROUBLE_KINDS },
     problem: { ...text, description: 'What is wrong and how often, for people' },
     count: { ...count, description: 'Crashes, warnings, failed requests or errors. 0 for silence' },
+    urgency: {
+      enum: URGENCIES,
+      description:
+        'The severity of the alert that it deserves now: `none` if it has ended or may heal by itself',
+    },
     since: time('When it began'),
     orEarlier: { ...flag, description: 'It was already so in the oldest lines that were counted' },
     ended: time('Only if it is over: about when it last occurred'),
@@ -42,7 +55,7 @@ const TROUBLE_ROW = object(
     rollout: time('The last rollout in the half hour before it began'),
     query: { ...text, description: 'Selects the lines that show it' },
   },
-  [...OPTIONAL_NAMES, 'ended', 'cause', 'example', 'rollout'],
+  [...OPTIONAL_NAMES, 'urgency', 'ended', 'cause', 'example', 'rollout'],
 );
 export interface TroubleRow extends ValueOf<typeof TROUBLE_ROW> {}
 

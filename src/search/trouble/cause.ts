@@ -105,6 +105,7 @@ const BURST_MS = 5 * SECOND_MS;
 /** A program that has gone on writing for so long has survived an error. */
 const SURVIVED_MS = 5 * MINUTE_MS;
 const LAST_LINES = 3;
+const REPORT = { linesMin: 8, msMax: 30 * SECOND_MS } as const;
 
 /** It is empty, ends with a colon, is plain text that names no reason, or is an exception, whose message may go on. */
 const isHeading = (line: Line): boolean =>
@@ -156,6 +157,21 @@ function leadingTo(error: Line, lines: readonly Line[]): Line[] {
 }
 
 /**
+ * The error that began a long report, such as that of an Erlang program, whose other lines mean little by themselves. `errors` are those
+ * of the run. Undefined if they are few, or if the first is one of many like it.
+ */
+function beginOfReport(errors: readonly Line[]): Line | undefined {
+  const stated = errors.filter(({ statesLevel }) => statesLevel);
+  const pause = stated.findLastIndex((line, at) => line.timeMs - (stated[at - 1]?.timeMs ?? 0) > BURST_MS);
+  const report = stated.slice(pause);
+  const [first] = report;
+  const lastMs = errors.at(-1)?.timeMs ?? 0;
+  if (first === undefined || lastMs - first.timeMs > REPORT.msMax) return undefined;
+  const patterns = Map.groupBy(report, ({ pattern }) => pattern);
+  return patterns.size >= REPORT.linesMin && patterns.get(first.pattern)?.length === 1 ? first : undefined;
+}
+
+/**
  * The last error of a run, else its last lines. Null if it printed nothing. The last error is often a mere "exiting", so the most
  * telling line of its burst comes before it. `written` has the oldest first.
  */
@@ -174,6 +190,8 @@ export function crashCauseOf(written: readonly Line[]): Cause | null {
   }
   const burst = errors.filter(({ timeMs }) => lastError.timeMs - timeMs <= BURST_MS);
   const best = mostTellingOf(burst);
+  const begin = weightOf(best) < WEIGHT.exception ? beginOfReport(errors) : undefined;
+  if (begin !== undefined) return causeOfAll([begin, lastError], begin);
   const before = weightOf(best) === WEIGHT.error ? leadingTo(best, notable) : [];
   const other = best === lastError ? burst.findLast(({ text }) => text !== best.text) : lastError;
   // Without a level, the words alone have chosen, and the fatal line may have none of them.

@@ -1,6 +1,12 @@
 // The output `trouble`: one row for each workload that is broken. It counts all lines from the index, lets the rules pick suspects from
 // those counts, and reads a few lines of each suspect. Each step has a share of the time, so an answer that is cut short still has causes.
-import { atLeast, TROUBLE_PARAMETERS, TROUBLE_UNKNOWN, type TroubleRow } from '../../contract/trouble.ts';
+import {
+  atLeast,
+  TROUBLE_PARAMETERS,
+  TROUBLE_UNKNOWN,
+  type TroubleRow,
+  urgencyOf,
+} from '../../contract/trouble.ts';
 import { grouped } from '../../lib/text.ts';
 import type { Aggregation, Collector, OutputOf, SearchRequest, Slice } from '../protocol/types.ts';
 import type { WalkParts } from '../scan/walk.ts';
@@ -8,6 +14,7 @@ import { Census } from './census.ts';
 import { crashes } from './crashes.ts';
 import { ROLLOUTS } from './events.ts';
 import { complaints, errors } from './floods.ts';
+import { followsBoot, losses } from './losses.ts';
 import { ranked, rankOf } from './ranking.ts';
 import { failedRequests } from './requests.ts';
 import type { Finding, Suspicion } from './rule.ts';
@@ -16,11 +23,12 @@ import { silence } from './silence.ts';
 import { stuck } from './stuck.ts';
 import { HOUR_MS, MINUTE_MS, SECOND_MS, Timeline } from './timeline.ts';
 import { failedUpstreams } from './upstreams.ts';
+import { isMoreUrgent } from './urgency.ts';
 import { warnings } from './warnings.ts';
-import { namesOf, selectorOf, type Workload, Workloads } from './workloads.ts';
+import { isJob, namesOf, selectorOf, type Workload, Workloads } from './workloads.ts';
 
-/** The worst first. A workload's row is its first finding that goes on, or else its first one. */
-const RULES = [crashes, stuck, warnings, failedUpstreams, failedRequests, errors, complaints];
+/** The worst first. A workload's row is its first finding that goes on, unless a later one is more urgent, or else its first one. */
+const RULES = [crashes, stuck, warnings, losses, failedUpstreams, failedRequests, errors, complaints];
 /** The share of the timeout by which each step must have ended. */
 const DEADLINES = { levels: 0.4, recent: 0.6, earlier: 0.7, lines: 1 } as const;
 const LAG_MS_MAX = MINUTE_MS;
@@ -35,6 +43,20 @@ const STALE_MS = 10 * MINUTE_MS;
 type Found = Finding & Pick<TroubleRow, 'rollout'>;
 
 const counted = (count: number, noun: string): string => `${grouped(count)} ${noun}${count === 1 ? '' : 's'}`;
+
+/** Of two findings that go on, the one that the row shows. `later` comes from a later rule. */
+function chosenOf(first: Finding, later: Finding): Finding {
+  if (first.mayBeKnown) return later.since < first.since + SAME_TROUBLE_MS ? first : later;
+  if (first.isFading) return later;
+  const urgency = urgencyOf(later);
+  if (!isMoreUrgent(urgency, urgencyOf(first))) return first;
+  // Kubernetes reports that a container stays down, or that a Job has failed, and the crash has the cause.
+  return first.kind === 'crash' && later.kind === 'kubernetes' ? { ...first, urgency } : later;
+}
+
+/** Whether no later rule can replace this finding. Only the first rules have an urgency, and the others are all warnings. */
+const isFinal = ({ isFading, mayBeKnown, urgency = 'critical' }: Finding): boolean =>
+  !isFading && !mayBeKnown && urgency === 'critical';
 
 export class TroubleSearch implements Collector {
   readonly #output: OutputOf<'trouble'>;
@@ -137,18 +159,25 @@ export class TroubleSearch implements Collector {
     return suspects.sort((one, other) => one.rank - other.rank);
   }
 
+  async *#afterBoot(workload: Workload, finding: Finding): Sliced<Finding> {
+    const mayHeal =
+      urgencyOf(finding) === 'critical' &&
+      !isJob(workload) &&
+      (yield* followsBoot(this.#scans, workload, this.#timeline, finding.since));
+    return mayHeal ? { ...finding, urgency: 'none' } : finding;
+  }
+
   async *#examine(workload: Workload, suspicions: readonly Suspicion[]): Sliced<void> {
     let worst: Finding | null = null;
     for (const suspicion of suspicions) {
       const finding = yield* suspicion.examine(this.#scans);
       if (finding === null) continue;
       if (finding.ended === undefined) {
-        if (worst?.mayBeKnown && worst.ended === undefined && finding.since < worst.since + SAME_TROUBLE_MS)
-          continue;
-        worst = finding;
-        if (!finding.isFading && !finding.mayBeKnown) break;
+        const own = yield* this.#afterBoot(workload, finding);
+        worst = worst === null || worst.ended !== undefined ? own : chosenOf(worst, own);
+        if (isFinal(worst)) break;
         // The later rules may be cut short.
-        if (finding.mayBeKnown) this.#found.set(workload, finding);
+        if (!worst.isFading) this.#found.set(workload, worst);
       } else if (finding.ended >= this.#timeline.period.sinceMs) worst ??= finding;
     }
     if (worst === null) {
@@ -175,6 +204,7 @@ export class TroubleSearch implements Collector {
     return {
       ...namesOf(shown),
       ...finding,
+      urgency: finding.ended === undefined ? urgencyOf(finding) : 'none',
       orEarlier,
       // The older lines are the ones that a search misses when it is cut short.
       new: this.#isComplete && !orEarlier && finding.since >= period.sinceMs,

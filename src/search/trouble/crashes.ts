@@ -1,23 +1,37 @@
 // Containers that have failed. The cause comes from the run that ended, and never from the next one.
+import type { Urgency } from '../../contract/trouble.ts';
 import { grouped } from '../../lib/text.ts';
 import { HISTORY_MS } from '../protocol/types.ts';
 import { type Cause, causeOf, crashCauseOf } from './cause.ts';
 import { recurrenceIn } from './episodes.ts';
-import { CRASHES, eventsOf, isProbeKill, OWN_LINES, STOP_REASONS, stops } from './events.ts';
+import {
+  CRASHES,
+  eventsOf,
+  FAILED_RUNS,
+  isProbeKill,
+  OWN_LINES,
+  ROLLOUTS,
+  STOP_REASONS,
+  stops,
+} from './events.ts';
+import { areSpread, type Exit, exitsOf, LOOP_MS, latestOf, Series } from './exits.ts';
+import { isJobDeleted, runsOf, urgencyOfAttempts } from './jobs.ts';
 import { type Line, POD_ID_FIELD, RUN_FIELD } from './lines.ts';
 import type { Finding, Rule } from './rule.ts';
 import type { Scans, Sliced } from './scans.ts';
-import { STATES, States } from './states.ts';
+import { States } from './states.ts';
 import { MINUTE_MS, SECOND_MS, type Timeline } from './timeline.ts';
+import { limitedFor } from './urgency.ts';
 import { isJob, termOf, type Workload } from './workloads.ts';
 
-/** The kubelet waits up to five minutes before a restart, and forgets a crash after ten minutes of running. */
-const LOOP_MS = 12 * MINUTE_MS;
 /** The Event of a crash may be stored before the last lines of its run. */
 const SETTLING_MS = 10 * SECOND_MS;
 /** From a failed probe to the end of the container, with the usual grace period. */
 const KILLING_MS = MINUTE_MS;
+/** The kubelet restarts a container within this time after its first crash. */
+const RESTARTING_MS = 30 * SECOND_MS;
 const LINES_READ = 60;
+const EARLIER_ERRORS_READ = 200;
 
 /** The terms for the container that an Event is about. */
 export const containerOf = ({ fields }: Line): string[] =>
@@ -37,7 +51,11 @@ export async function* runOf(scans: Scans, workload: Workload, end: Line): Slice
   if (lines.length === LINES_READ) {
     const before = { sinceMs: oldestMs - MINUTE_MS, untilMs: oldestMs + 1 };
     lines.push(
-      ...(yield* scans.newest(1, { workload, query: `${query} AND level:>=error`, period: before })),
+      ...(yield* scans.newest(EARLIER_ERRORS_READ, {
+        workload,
+        query: `${query} AND level:>=error`,
+        period: before,
+      })),
     );
   }
   lines.reverse();
@@ -69,31 +87,109 @@ async function* causeOfCrash(scans: Scans, workload: Workload, crash: Line, kill
   return printed ?? { cause: crash.error || 'It printed nothing before it ended.', example: crash.example };
 }
 
-/** SIGTERM from outside, or the restart of a node. */
-const isInterruption = ({ fields }: Line): boolean =>
-  fields.exit_code === '143' || /Unknown$/.test(fields.reason ?? '');
+/** SIGTERM from outside. */
+const isInterruption = ({ fields }: Line): boolean => fields.exit_code === '143';
 
-function howOf({ text }: Line): string {
-  return /exited with code -?\d+|ran out of memory/.exec(text)?.[0] ?? 'crashed';
+function howOf({ text }: Line, isMixed: boolean): string {
+  const [how, detail] = /(?:exited|ran) (with code -?\d+|out of memory)/.exec(text) ?? [];
+  if (how === undefined) return 'crashed';
+  return isMixed ? `crashed, the last time ${detail}` : how;
 }
 
-/** Whether a failed Job or CronJob is gone. Only the deletion of its failed pods shows that, and those are also deleted for other reasons. */
-export async function* isJobDeleted(scans: Scans, workload: Workload, timeline: Timeline): Sliced<boolean> {
-  if (workload.series.states === undefined) return false;
-  const period = timeline.history;
-  const query = `${CRASHES} OR ${STATES} AND NOT pod_state:=deleted`;
-  const [failure] = yield* scans.newest(1, { workload, query, period, isWhole: true });
-  if (failure === undefined) return false;
-  const states = yield* States.read(scans, workload, timeline, failure.timeMs);
-  if (states.of(failure) !== 'deleted') return false;
-  const events = yield* eventsOf(scans, workload, ['SuccessfulCreate', 'SuccessfulDelete'], period);
-  // A Job that gives up deletes its running pods itself.
-  if (workload.kind === 'Job')
-    return !events.some((event) => stops(event, failure.fields.pod) || event.timeMs > failure.timeMs);
-  // A CronJob may discard its failed Jobs, so it is gone only if its next one is overdue.
-  const [latest, previous] = events.filter(({ text }) => text.includes('Created job'));
-  if (latest === undefined || previous === undefined) return false;
-  return timeline.ageMsOf(latest.timeMs) > latest.timeMs - previous.timeMs + SETTLING_MS;
+/** What the exits of one problem show. */
+interface Tally extends Pick<Finding, 'count' | 'since'> {
+  readonly urgency: Urgency;
+  /** They had different codes. */
+  readonly isMixed: boolean;
+  readonly hasEnded: boolean;
+}
+
+const countsOf = (exits: readonly Exit[]) => ({
+  count: exits.length,
+  since: exits.reduce((sinceMs, { timeMs }) => Math.min(sinceMs, timeMs), Number.POSITIVE_INFINITY),
+  isMixed: new Set(exits.map(({ how }) => how)).size > 1,
+});
+
+interface Evidence {
+  readonly draft: Finding;
+  readonly newest: Line;
+  readonly states: States;
+  /** Whether the pod of this exit is gone or has recovered. */
+  readonly isOver: (exit: Series['last']) => boolean;
+}
+
+async function* tallyOfJob(
+  scans: Scans,
+  workload: Workload,
+  timeline: Timeline,
+  { draft, newest }: Evidence,
+): Sliced<Tally> {
+  const runs = yield* runsOf(scans, workload, timeline, newest.timeMs);
+  const sinceMs = Math.min(Math.max(draft.since, runs.sinceMs), newest.timeMs);
+  const containers = yield* exitsOf(scans, workload, { ...timeline.period, sinceMs });
+  const counts = containers
+    ? countsOf(containers.flatMap(({ exits }) => exits))
+    : { ...draft, isMixed: true };
+  const urgency = yield* urgencyOfAttempts(scans, workload, timeline, {
+    runs,
+    attempts: counts.count,
+    newest,
+  });
+  return { ...counts, urgency, hasEnded: yield* isJobDeleted(scans, workload, timeline) };
+}
+
+/** For a container whose earlier exits are not known, as after an outage of the watcher, or that nothing restarts. */
+async function* urgencyOfLast(
+  scans: Scans,
+  workload: Workload,
+  timeline: Timeline,
+  crash: Line,
+): Sliced<Urgency> {
+  const period = { ...timeline.period, sinceMs: crash.timeMs - SECOND_MS };
+  const queryOf = (term: string): string => ['stream:=event', term, ...containerOf(crash)].join(' AND ');
+  if (Number(crash.fields[RUN_FIELD]) >= 2) {
+    const query = queryOf('reason:=BackOff AND level:warn');
+    const recent = { ...period, sinceMs: crash.timeMs - LOOP_MS };
+    if ((yield* scans.timesOf({ workload, query, period: recent })) !== null) return 'critical';
+  }
+  if (workload.field !== 'pod' || timeline.ageMsOf(crash.timeMs) < RESTARTING_MS) return 'none';
+  // A run that fails at once has started in the second of its crash. The Event of a restart in that second has a count.
+  const [start] = yield* scans.newest(1, { workload, query: queryOf('reason:=Started'), period });
+  return start && (start.timeMs > crash.timeMs || start.fields.count !== undefined) ? 'none' : 'warning';
+}
+
+async function* tallyOfService(
+  scans: Scans,
+  workload: Workload,
+  timeline: Timeline,
+  { draft, newest, states, isOver }: Evidence,
+): Sliced<Tally> {
+  const period = { ...timeline.period, sinceMs: draft.since };
+  const containers = yield* exitsOf(scans, workload, period);
+  if (containers === null)
+    return {
+      ...draft,
+      isMixed: true,
+      urgency: 'critical',
+      hasEnded: draft.ended !== undefined || isOver(newest),
+    };
+  const rollouts =
+    containers.length > 1 ? yield* scans.timesOf({ workload, query: ROLLOUTS, period, isWhole: true }) : null;
+  const rolloutMs = rollouts?.lastMs ?? 0;
+  const latest = latestOf(
+    containers.map(({ fields, exits }) => new Series(fields, exits)),
+    ({ last }, sinceMs) => states.of(last) === 'deleted' || (rolloutMs > last.timeMs && rolloutMs <= sinceMs),
+  );
+  const exits = latest.flatMap((series) => series.exits);
+  const active = latest.filter(
+    ({ last, holdsMs }) => !isOver(last) && timeline.ageMsOf(last.timeMs) <= holdsMs,
+  );
+  const urgencies = active.map(({ urgency }) => urgency);
+  let urgency = urgencies.includes('critical')
+    ? 'critical'
+    : yield* urgencyOfLast(scans, workload, timeline, newest);
+  if (urgency === 'none' && (urgencies.includes('warning') || areSpread(exits))) urgency = 'warning';
+  return { ...countsOf(exits), urgency, hasEnded: active.length === 0 };
 }
 
 async function* examine(
@@ -104,7 +200,7 @@ async function* examine(
 ): Sliced<Finding | null> {
   const { untilMs } = timeline.period;
   const period = { sinceMs: draft.since, untilMs };
-  const [newest, previous = newest] = yield* scans.newest(2, { workload, query: CRASHES, period });
+  const [newest, previous = newest] = yield* scans.newest(2, { workload, query: FAILED_RUNS, period });
   if (newest === undefined || previous === undefined) return null;
   const isSettling = timeline.ageMsOf(newest.timeMs) < SETTLING_MS && previous.text === newest.text;
   const crash = isSettling && previous.fields.pod === newest.fields.pod ? previous : newest;
@@ -119,28 +215,25 @@ async function* examine(
   if (isInterruption(newest) && (previous === newest || isInterruption(previous)))
     if (!isRepeated && kill === undefined && !isJob(workload)) return null;
   const states = yield* States.read(scans, workload, timeline, draft.since);
-  const isOver = isJob(workload)
-    ? yield* isJobDeleted(scans, workload, timeline)
-    : [newest, previous].every(
-        (one) => states.isOver(one) || later.some((event) => stops(event, one.fields.pod)),
-      );
-  const firstBucket = timeline.bucketOf(draft.since);
-  const first = yield* scans.timesOf({
-    workload,
-    query: CRASHES,
-    period: timeline.periodOf(firstBucket, firstBucket),
-  });
+  const isOver = (one: Series['last']): boolean =>
+    states.isOver(one) || later.some((event) => stops(event, one.fields.pod));
+  const tallyOf = isJob(workload) ? tallyOfJob : tallyOfService;
+  const evidence = { draft, newest, states, isOver };
+  const { count, since, isMixed, urgency, hasEnded } = yield* tallyOf(scans, workload, timeline, evidence);
   return {
-    ...draft,
-    problem: `${grouped(draft.count)}× ${howOf(crash)}`,
+    kind: 'crash',
+    problem: `${grouped(count)}× ${howOf(crash, isMixed)}`,
+    count,
+    severity: count,
+    urgency: limitedFor(workload, newest, urgency),
     // The kubelet at most doubles its wait, so the next crash of a loop is overdue by then.
     isFading:
       !isJob(workload) &&
       states.of(newest) !== 'restarting' &&
       timeline.ageMsOf(newest.timeMs) >
-        MINUTE_MS + 2 * (newest.timeMs - (isRepeated ? previous.timeMs : draft.since)),
-    since: first?.firstMs ?? draft.since,
-    ...((isOver || draft.ended !== undefined) && { ended: newest.timeMs }),
+        MINUTE_MS + 2 * (newest.timeMs - (isRepeated ? previous.timeMs : since)),
+    since,
+    ...(hasEnded && { ended: newest.timeMs }),
     ...(yield* causeOfCrash(scans, workload, crash, kill)),
   };
 }
@@ -153,7 +246,8 @@ export const crashes: Rule = (workload, timeline) => {
   // Nothing restarts a failed Job, so it stays broken until a run succeeds.
   const isOngoing =
     isJob(workload) || timeline.ageMsOf(lastMs) <= Math.max(LOOP_MS, count > 2 ? 2 * meanGapMs : 0);
-  if (!isOngoing && lastMs <= timeline.period.sinceMs) return null;
+  const mayGoOn = isOngoing || (count > 1 && timeline.ageMsOf(lastMs) <= 2 * LOOP_MS);
+  if (!mayGoOn && lastMs <= timeline.period.sinceMs) return null;
   const draft: Finding = {
     kind: 'crash',
     problem: `${grouped(count)}× crashed`,

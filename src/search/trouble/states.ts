@@ -1,6 +1,6 @@
 // What the watcher has recorded about the states of a workload's pods. A pod that has always worked has no such line.
 import { isStuck, STUCK_REPEAT_MS } from '../../contract/pod-states.ts';
-import { copyOf } from '../aggregate/aggregator.ts';
+import { compareTexts, copyOf } from '../aggregate/aggregator.ts';
 import type { CountPlan } from './counter.ts';
 import { type Line, POD_ID_FIELD } from './lines.ts';
 import type { Scans, Sliced } from './scans.ts';
@@ -50,17 +50,20 @@ export class States {
     if (timeMs > history.timeMs) Object.assign(history, { state: copyOf(state), timeMs });
   }
 
+  /** The pod with the oldest line comes first. */
   get stuckPodIds(): string[] {
-    return [...this.#byPodId].flatMap(([id, { state }]) => (id && isStuck(state) ? id : [])).sort();
+    return [...this.#byPodId]
+      .sort(([id = '', one], [otherId = '', other]) => one.timeMs - other.timeMs || compareTexts(id, otherId))
+      .flatMap(([id, { state }]) => (id && isStuck(state) ? id : []));
   }
 
   /** The latest state of this line's pod. */
-  of({ fields }: Line): string | undefined {
+  of({ fields }: Pick<Line, 'fields'>): string | undefined {
     return this.#byPodId.get(fields[POD_ID_FIELD])?.state;
   }
 
   /** Whether its pod is deleted, or has been ready since. That proves nothing of a pod that was also ready between earlier failures. */
-  isOver({ fields, timeMs }: Line): boolean {
+  isOver({ fields, timeMs }: Pick<Line, 'fields' | 'timeMs'>): boolean {
     const history = this.#byPodId.get(fields[POD_ID_FIELD]);
     return history?.state === 'deleted' || (history?.state === 'ready' && history.firstReadyMs > timeMs);
   }

@@ -8,10 +8,13 @@ import type { Finding, Rule } from './rule.ts';
 import type { Scans, Sliced } from './scans.ts';
 import { STATES, STUCK_HOLDS_MS, States } from './states.ts';
 import { MINUTE_MS, sumOf, type Timeline } from './timeline.ts';
+import { criticalIf, GRACE_MS, lacksObject, limitedFor } from './urgency.ts';
 import { causeOfWarning, findingOf, WARNINGS } from './warnings.ts';
-import { termOf, type Workload } from './workloads.ts';
+import { isJob, termOf, type Workload } from './workloads.ts';
 
 const PODS_READ = 20;
+/** For each pod: its state, and the repeats that still hold. */
+const LINES_READ = 3 * PODS_READ;
 /** A probe fails a few times before its pod counts as unready. */
 const WARNED_BEFORE_MS = MINUTE_MS;
 
@@ -30,32 +33,55 @@ async function* withOwnLines(scans: Scans, workload: Workload, stuck: Line): Sli
   return printed ? { ...printed, cause: `${stuck.text}\n${printed.cause}` } : causeOf(stuck);
 }
 
+const sinceMsOf = ({ fields, timeMs }: Line): number =>
+  Math.min(Date.parse(fields.since ?? '') || timeMs, timeMs);
+
+/** Whether the pod has had enough time to get over its state. The messages are those of src/events/status.ts. */
+function isOverdue(line: Line, timeline: Timeline): boolean {
+  const { fields, text } = line;
+  const ageMs = timeline.ageMsOf(sinceMsOf(line));
+  if (fields.pod_state === 'unready')
+    return ageMs >= (text.includes('does not report') ? GRACE_MS.lostNode : GRACE_MS.probe);
+  const waitsForNode = /ContainerCreating|PodInitializing|has not taken up|has not started$/.test(text);
+  return (fields.pod_state === 'waiting' && !waitsForNode) || ageMs >= GRACE_MS.infrastructure;
+}
+
 async function* examine(scans: Scans, workload: Workload, timeline: Timeline): Sliced<Finding | null> {
   const { untilMs } = timeline.period;
   const recent = { sinceMs: untilMs - STUCK_HOLDS_MS, untilMs };
   const { stuckPodIds } = yield* States.read(scans, workload, timeline, recent.sinceMs);
   if (stuckPodIds.length === 0) return null;
   const pods = stuckPodIds.slice(0, PODS_READ).map((id) => termOf(POD_ID_FIELD, id));
-  const [line] = yield* scans.newest(1, {
+  const lines = yield* scans.newest(LINES_READ, {
     workload,
     query: `${STATES} AND (${pods.join(' OR ')})`,
     period: recent,
   });
+  const ofPods = Map.groupBy(lines, ({ fields }) => fields[POD_ID_FIELD]);
+  const latest = Array.from(ofPods.values(), ([newest]) => newest as Line);
+  // A pod that has only just got stuck must not hide one that stays so.
+  const line = latest.find((one) => isOverdue(one, timeline)) ?? latest[0];
   const state = line?.fields.pod_state;
   if (line === undefined || !isStuck(state)) return null;
-  const sinceMs = Math.max(
-    timeline.history.sinceMs,
-    Math.min(Date.parse(line.fields.since ?? '') || line.timeMs, line.timeMs),
-  );
+  const sinceMs = Math.max(timeline.history.sinceMs, sinceMsOf(line));
   const period = { sinceMs: sinceMs - WARNED_BEFORE_MS, untilMs };
   const { problem, warnings } = MEANINGS[state];
   const query = `${WARNINGS} AND ${warnings}`;
   const count = (yield* scans.timesOf({ workload, query, period }))?.count ?? 0;
+  // The kubelet warns only when a container has exited repeatedly. A Job that restarts its container has not failed yet.
+  const isDue =
+    state === 'restarting'
+      ? !isJob(workload) && (count > 0 || isOverdue(line, timeline))
+      : isOverdue(line, timeline);
+  const facts = (isCritical: boolean) => ({
+    count,
+    since: sinceMs,
+    urgency: limitedFor(workload, line, criticalIf(isCritical)),
+  });
   if (state === 'restarting') {
     const kills = yield* eventsOf(scans, workload, ['Killing'], period);
     const kill = kills.find((one) => isProbeKill(one) && `${containerOf(one)}` === `${containerOf(line)}`);
-    if (kill)
-      return findingOf('restarted by its probe', count, sinceMs, yield* probeOf(scans, workload, kill));
+    if (kill) return findingOf('restarted by its probe', facts(isDue), yield* probeOf(scans, workload, kill));
   }
   const ofPod = `${query} AND ${termOf('pod', line.fields.pod ?? '')}`;
   const [warning] = yield* scans.newest(1, { workload, query: ofPod, period });
@@ -64,8 +90,7 @@ async function* examine(scans: Scans, workload: Workload, timeline: Timeline): S
     : withOwnLines(scans, workload, line);
   return findingOf(
     warning?.fields.reason === 'Unhealthy' ? 'fails its probe' : problem,
-    count,
-    sinceMs,
+    facts(isDue || (state === 'waiting' && warning !== undefined && lacksObject(warning))),
     cause,
   );
 }

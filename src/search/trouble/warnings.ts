@@ -1,17 +1,21 @@
 // Kubernetes' warnings that still hold, such as an image that cannot be pulled. A healthy rollout has warnings too, but they stop soon,
 // or a later Event shows that the pod has got past them. Where the watcher records the states of pods, those decide instead (stuck.ts).
+import type { Urgency } from '../../contract/trouble.ts';
 import { grouped } from '../../lib/text.ts';
 import type { Period } from '../protocol/types.ts';
 import { type Cause, causeOf, crashCauseOf } from './cause.ts';
 import type { CountPlan } from './counter.ts';
-import { containerOf, isJobDeleted, probeOf, runOf } from './crashes.ts';
+import { containerOf, probeOf, runOf } from './crashes.ts';
 import { type Episode, recurrenceIn } from './episodes.ts';
 import { eventsOf, isProbeKill, STOP_REASONS, stops } from './events.ts';
+import { Series } from './exits.ts';
+import { isJobDeleted, JOB_FAILURES, runsOf, urgencyOfFailed } from './jobs.ts';
 import { HAS_STATES_FIELD, type Line } from './lines.ts';
 import type { Finding, Rule } from './rule.ts';
 import type { Scans, Sliced } from './scans.ts';
 import { States } from './states.ts';
 import { MINUTE_MS, SECOND_MS, type Timeline } from './timeline.ts';
+import { criticalIf, GRACE_MS, lacksObject, limitedFor } from './urgency.ts';
 import { isJob, termOf, type Workload } from './workloads.ts';
 
 /** The kubelet repeats DNSConfigForming for every pod of a node that has many name servers. */
@@ -30,22 +34,31 @@ interface Meaning {
   readonly until?: string;
   /** The state of a pod shows whether it holds. */
   readonly hasState?: true;
+  /** Unless it is about a container that cannot start, it may only mean that a node, a volume or a network is not there yet. */
+  readonly mayHeal?: true;
 }
 
 const MEANINGS: readonly Meaning[] = [
-  { reasons: /^(?:BackoffLimit|Deadline)Exceeded$/, problem: 'the Job failed', until: 'Completed' },
+  { reasons: new RegExp(`^(?:${JOB_FAILURES.join('|')})$`), problem: 'the Job failed', until: 'Completed' },
   { reasons: /^FailedCreate$/, problem: 'cannot create pods', until: 'SuccessfulCreate' },
-  { reasons: /^FailedScheduling$/, problem: 'cannot be scheduled', until: 'Scheduled', hasState: true },
+  {
+    reasons: /^FailedScheduling$/,
+    problem: 'cannot be scheduled',
+    until: 'Scheduled',
+    hasState: true,
+    mayHeal: true,
+  },
   {
     reasons: /^(?:Failed(?:Mount|AttachVolume|CreatePodSandBox)?|ErrImageNeverPull|InspectFailed)$/,
     problem: 'cannot start',
     until: 'Started',
     hasState: true,
+    mayHeal: true,
   },
   { reasons: /^Evicted$/, problem: 'was evicted', until: 'Started' },
   { reasons: /^BackOff$/, problem: 'keeps restarting', hasState: true },
   { reasons: /^(?:Unhealthy|ProbeError)$/, problem: 'fails its probe', hasState: true },
-  { reasons: /^/, problem: 'Kubernetes warns' },
+  { reasons: /^/, problem: 'Kubernetes warns', mayHeal: true },
 ];
 const PROGRESS_REASONS = [...new Set(MEANINGS.flatMap(({ until }) => until ?? []))];
 
@@ -99,9 +112,22 @@ function isSettledByStates(warning: Line, states: States): boolean {
   return meaningOf(warning).hasState === true && (state ?? warning.fields[HAS_STATES_FIELD]) !== undefined;
 }
 
-export function findingOf(problem: string, count: number, since: number, cause: Cause): Finding {
+/** `warning` is the newest of a pod or an owner, which has had such warnings since `sinceMs`. */
+function isDue(warning: Line, sinceMs: number, workload: Workload, timeline: Timeline): boolean {
+  const { mayHeal, until } = meaningOf(warning);
+  if (warning.fields.reason === 'BackOff') return !isJob(workload);
+  const isDefinite = until === 'Started' && (warning.fields.container !== undefined || lacksObject(warning));
+  return !mayHeal || isDefinite || timeline.ageMsOf(sinceMs) >= GRACE_MS.infrastructure;
+}
+
+export function findingOf(
+  problem: string,
+  facts: Pick<Finding, 'count' | 'since'> & { urgency: Urgency },
+  cause: Cause,
+): Finding {
+  const { count } = facts;
   const counted = count === 0 ? '' : `, ${grouped(count)} ${count === 1 ? 'warning' : 'warnings'}`;
-  return { kind: 'kubernetes', problem: problem + counted, count, severity: count, since, ...cause };
+  return { kind: 'kubernetes', problem: problem + counted, severity: count, ...facts, ...cause };
 }
 
 /** `fallback` is shown if no warning names the image that is missing. */
@@ -151,6 +177,71 @@ async function* mayHold(
   return may;
 }
 
+/** `kill` is the newest of the `events` with which a container was killed for its probe. */
+async function* findingOfKills(
+  scans: Scans,
+  workload: Workload,
+  kill: Line,
+  events: readonly Line[],
+  period: Period,
+): Sliced<Finding> {
+  const times = yield* scans.timesOf({ workload, query: `${WARNINGS} AND reason:=Unhealthy`, period });
+  const own = events.filter((one) => isProbeKill(one) && `${containerOf(one)}` === `${containerOf(kill)}`);
+  const { urgency } = new Series(
+    kill.fields,
+    own.map(({ timeMs }) => ({ timeMs, how: 'killed' })),
+  );
+  const facts = {
+    count: times?.count ?? 0,
+    since: times?.firstMs ?? period.sinceMs,
+    urgency: limitedFor(workload, kill, isJob(workload) ? 'none' : urgency),
+  };
+  return findingOf('restarted by its probe', facts, yield* probeOf(scans, workload, kill));
+}
+
+interface Evidence {
+  readonly warning: Line;
+  /** The newest warning of each reason and object that still holds. */
+  readonly holding: readonly Line[];
+  readonly events: readonly Line[];
+  readonly period: Period;
+}
+
+/** Counts only the warnings of the pods that still have this problem, since they last got past it. Null if the Job is gone. */
+async function* findingOfWarning(
+  scans: Scans,
+  workload: Workload,
+  timeline: Timeline,
+  { warning, holding, events, period }: Evidence,
+): Sliced<Finding | null> {
+  const { problem, until } = meaningOf(warning);
+  const { reason = '', pod } = warning.fields;
+  const isOfJob = until === 'Completed';
+  if (isOfJob && (yield* isJobDeleted(scans, workload, timeline))) return null;
+  const runs = isOfJob ? yield* runsOf(scans, workload, timeline) : null;
+  const progress = events.find(
+    ({ fields, timeMs }) => fields.reason === until && fields.pod === pod && timeMs < warning.timeMs,
+  );
+  const mayRecover = until !== undefined && until !== 'Started';
+  const recoveredMs = runs?.sinceMs ?? (mayRecover && progress ? progress.timeMs + 1 : 0);
+  const sinceMs = Math.min(Math.max(period.sinceMs, recoveredMs), warning.timeMs);
+  const pods = holding.flatMap(({ fields }) =>
+    fields.reason === reason && fields.pod ? termOf('pod', fields.pod) : [],
+  );
+  const terms = [WARNINGS, termOf('reason', reason), ...(pod && until ? [`(${pods.join(' OR ')})`] : [])];
+  const times = yield* scans.timesOf({
+    workload,
+    query: terms.join(' AND '),
+    period: { ...period, sinceMs },
+  });
+  const since = times?.firstMs ?? sinceMs;
+  const urgency = runs
+    ? urgencyOfFailed(workload, runs)
+    : criticalIf(isDue(warning, since, workload, timeline));
+  const facts = { count: times?.count ?? 1, since, urgency: limitedFor(workload, warning, urgency) };
+  return findingOf(problem, facts, yield* causeOfWarning(scans, workload, timeline, warning));
+}
+
 async function* examine(
   scans: Scans,
   workload: Workload,
@@ -173,7 +264,7 @@ async function* examine(
     if (own.length > 0) groups.set(`${reason} ${pod}`, own);
   }
   const states = yield* States.read(scans, workload, timeline, period.sinceMs);
-  const [warning] = [...groups.values()]
+  const holding = [...groups.values()]
     .filter((group) => stillHolds(group, events, timeline))
     .map(([newest]) => newest as Line)
     .filter((newest) => !isSettledByStates(newest, states))
@@ -185,16 +276,16 @@ async function* examine(
       timeline.ageMsOf(event.timeMs) <= REPEATED_MS.kubelet &&
       !events.some((other) => other.timeMs >= event.timeMs && stops(other, event.fields.pod)),
   );
-  if (kill === undefined && warning === undefined) return null;
-  const isOfJob = warning !== undefined && meaningOf(warning).until === 'Completed';
-  if (isOfJob && (yield* isJobDeleted(scans, workload, timeline))) return null;
-  const problem = kill ? 'restarted by its probe' : meaningOf(warning as Line).problem;
-  const cause = yield* kill
-    ? probeOf(scans, workload, kill)
-    : causeOfWarning(scans, workload, timeline, warning as Line);
-  const query = `${WARNINGS} AND ${termOf('reason', kill ? 'Unhealthy' : `${warning?.fields.reason}`)}`;
-  const times = yield* scans.timesOf({ workload, query, period });
-  return findingOf(problem, times?.count ?? warnings.length, times?.firstMs ?? period.sinceMs, cause);
+  const isFirstOfItsReason = (one: Line): boolean =>
+    holding.find(({ fields }) => fields.reason === one.fields.reason) === one;
+  let chosen = kill ? yield* findingOfKills(scans, workload, kill, events, period) : null;
+  for (const warning of holding.filter(isFirstOfItsReason)) {
+    if (chosen !== null && chosen.urgency !== 'none') break;
+    const finding = yield* findingOfWarning(scans, workload, timeline, { warning, holding, events, period });
+    if (finding === null) return chosen;
+    if (chosen === null || finding.urgency !== 'none') chosen = finding;
+  }
+  return chosen;
 }
 
 export const warnings: Rule = (workload, timeline) => {

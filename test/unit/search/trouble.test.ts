@@ -270,7 +270,6 @@ describe('a workload that does not crash', () => {
       .event(200, 'warn', 'FailedScheduling: 0/3', 'pod')
       .event(100, 'info', 'Scheduled: done', 'pod'),
     'has lost its pod with the wrong image': app().event(200, 'warn', PULL).stops(100),
-    'was restarted with its node': app().exits(200, 255, 'Unknown').writes(190, 'listening'),
     'was scaled to zero': steady().stops(HOUR),
     'said that it shuts down': steady().writes(HOUR, 'shutting down'),
     'went with its namespace': [steady('one'), steady('two')],

@@ -1,0 +1,252 @@
+// Which problems deserve an alert, and which exits belong to one problem.
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import type { PodStory } from '../../support/pod-story.ts';
+import { access, ageOf, app, HOUR, job, looping, MINUTE, rowOf, warning } from '../../support/trouble.ts';
+
+const LIMIT = 'BackoffLimitExceeded: Job has reached the specified backoff limit';
+const BACK_OFF = 'BackOff: Back-off restarting failed container app';
+const CREATING = 'Container app has not started: ContainerCreating';
+const RESTARTING = 'Container app waits for its restart';
+const KILLED = 'Killing: Container app failed liveness probe, will be restarted';
+
+const once = () => app('job', { kind: 'Job' });
+const attempt = (story: PodStory, ago: number) => story.starts(ago + 5).exits(ago, 1);
+const fails = (story: PodStory, ...ages: number[]) =>
+  ages.reduce((all, ago) => attempt(all, ago).event(ago - 2, 'warn', LIMIT, 'workload'), story);
+const leaks = (minutes: number, from: number) =>
+  app().every(minutes * MINUTE, from, 0, (ago, story) =>
+    story.exits(ago, 137, 'OOMKilled').is(ago - 40, 'ready'),
+  );
+/** Another pod, without a rollout. */
+const replica = (story: PodStory, name: string): PodStory => {
+  for (const { resource } of story.lines)
+    for (const field of ['k8s.pod.name', 'k8s.pod.uid']) if (resource[field]) resource[field] += name;
+  return story;
+};
+const together = (first: PodStory, ...others: PodStory[]): PodStory => {
+  first.lines.push(...others.flatMap((story, at) => replica(story, `${at}`).lines));
+  return first;
+};
+const bare = (story: PodStory, owner?: string): PodStory => {
+  for (const { resource } of story.lines) {
+    delete resource['k8s.deployment.name'];
+    Object.assign(resource, { 'k8s.pod.name': 'shell' }, owner && { 'k8s.pod.label.dlog:owner': owner });
+  }
+  return story;
+};
+/** Searches leave out pod states, and the query of each row must find a line. */
+function withLine(story: PodStory): PodStory {
+  const { 'k8s.pod.label.dlog:state': _, ...resource } = story.lines[0].resource;
+  story.lines.push({ ...story.lines[0], resource, stream: 'stdout', text: 'listening' });
+  return story;
+}
+const killed = (...ages: number[]) =>
+  ages.reduce(
+    (story, ago) =>
+      story.event(ago + 1, 'warn', 'Unhealthy: Liveness probe failed').event(ago, 'info', KILLED),
+    app(),
+  );
+
+const STORIES: Record<string, Record<string, PodStory>> = {
+  none: {
+    'waits 90 s for a node': app().is(60, 'unscheduled'),
+    'waits 90 s for a node, without pod states': app().event(
+      90,
+      'warn',
+      'FailedScheduling: 0/6 nodes',
+      'pod',
+    ),
+    'waits for a node again': app()
+      .event(900, 'warn', 'FailedScheduling: 0/6 nodes', 'pod')
+      .event(800, 'info', 'Scheduled: done', 'pod')
+      .event(90, 'warn', 'FailedScheduling: 0/6 nodes', 'pod'),
+    'waits for its volume': app()
+      .event(99, 'warn', 'FailedAttachVolume: Multi-Attach error', 'pod')
+      .is(70, 'waiting', CREATING),
+    'waits for the network of a new node': app().every(2, 70, 0, warning('NetworkNotReady: no CNI', 'pod')),
+    'is on a node that reboots': app().is(280, 'unready', 'The pod is not ready: node a does not report'),
+    'is unready for a minute': app().is(30, 'unready', 'Container app is not ready'),
+    'exits once': app().exits(15, 1),
+    'exits once while it starts': app().exits(15, 1).is(10, 'restarting', RESTARTING, 60),
+    'exits twice in a moment': app().exits(15, 1).exits(12, 1),
+    'exits once, hours after a crash loop': looping(app(), 3 * HOUR, 2 * HOUR).exits(15, 1),
+    'has replicas that exit together': together(...[20, 18, 15].map((ago) => app().exits(ago, 1))),
+    'is killed once for its probe': killed(60),
+    'crashes while its node boots': app()
+      .exits(60, 255, 'Unknown')
+      .every(15, 55, 0, (ago, story) => story.exits(ago, 1)),
+    'is a Job that waits for its retry': attempt(once(), 25),
+    'is a Job whose long retry runs': attempt(once(), HOUR).starts(HOUR - 10),
+    'is a Job that restarts its container': looping(once(), 600, 0)
+      .event(250, 'warn', BACK_OFF)
+      .is(200, 'restarting', RESTARTING, 600),
+    'is a CronJob whose last run succeeded': attempt(fails(job(), 900, 800, 700).completes(600), 25),
+    'is a debug shell that was restarted': bare(
+      app().exits(60, 130).event(58, 'info', 'Started: Started container app'),
+    ),
+  },
+  warning: {
+    'is a CronJob that failed once': fails(fails(job(), 900, 800).completes(600), 300),
+    'is a CronJob that failed twice': fails(job(), 600, 300),
+    'is a CronJob that missed its deadline': job().event(
+      60,
+      'warn',
+      'DeadlineExceeded: too long',
+      'workload',
+    ),
+    'is a Job that never gives up': looping(once(), HOUR, 0),
+    'is a failed pod without an owner': bare(app().starts(60).exits(60, 1)),
+    'is a crashing pod without an owner': bare(looping(app(), HOUR, 0)),
+    'is a stuck pod without an owner': bare(app().is(600, 'unscheduled')),
+    'runs out of memory every half hour': leaks(30, 80 * MINUTE),
+    'has replicas that exit in turn': together(...[400, 200, 15].map((ago) => app().exits(ago, 1))),
+    'is lost with its node again and again': app().every(600, 1500, 0, (ago, story) =>
+      story.exits(ago, 255, 'Unknown'),
+    ),
+    'fails its requests, and has a new pod that waits': app()
+      .every(10, 600, 0, access(502))
+      .is(30, 'unscheduled'),
+  },
+  critical: {
+    'waits five minutes for a node': app().is(275, 'unscheduled'),
+    'waits five minutes for a node, as a new replica does': together(
+      app().is(275, 'unscheduled'),
+      app().is(9, 'unscheduled'),
+    ),
+    'lacks its image': app().is(5, 'waiting', 'Container app has not started: ErrImagePull'),
+    'lacks a Secret': app()
+      .event(35, 'warn', 'FailedMount: secret "db" not found', 'pod')
+      .is(5, 'waiting', CREATING),
+    'stays on a lost node': app().is(400, 'unready', 'The pod is not ready: node a does not report'),
+    'exits once and stays unready': app().exits(50, 1).is(20, 'unready', 'Container app is not ready', 150),
+    'exits three times at once': app().exits(17, 1).exits(15, 1).exits(3, 1),
+    'is in a crash loop of which only the last exit is known': app()
+      .exits(99, 0)
+      .exits(90, 0)
+      .event(60, 'warn', BACK_OFF)
+      .exits(10, 1),
+    'exits twice': app().exits(50, 1).exits(10, 1),
+    'exits with 0 in a loop': app().event(35, 'warn', BACK_OFF).is(10, 'restarting', RESTARTING),
+    'is killed twice for its probe': killed(120, 60),
+    'runs out of memory every ten minutes': leaks(10, 15 * MINUTE),
+    'has run out of memory twice, and is due again': leaks(24, 24 * MINUTE).exits(
+      14 * MINUTE,
+      137,
+      'OOMKilled',
+    ),
+    'has one replica that leaks, and others that have recovered': together(
+      leaks(5, 20 * MINUTE),
+      ...[99, 80].map((ago) =>
+        app()
+          .exits(ago, 1)
+          .is(ago - 40, 'ready'),
+      ),
+    ),
+    'keeps crashing after its node has booted': app()
+      .exits(200, 255, 'Unknown')
+      .every(60, 190, 0, (ago, story) => story.exits(ago, 1)),
+    'crashed long before its node rebooted': looping(app(), HOUR, 0).exits(60, 255, 'Unknown'),
+    'is a Job that has failed': fails(once(), 25),
+    'is a Job that its failure policy has ended': attempt(once(), 25).event(
+      23,
+      'warn',
+      'PodFailurePolicy: code 1',
+      'workload',
+    ),
+    'is a Job that is not retried': attempt(once(), 600),
+    'is a Job whose retry lacks its image': attempt(once(), 99).starts(80).is(5, 'waiting', 'ErrImagePull'),
+    'is a CronJob that failed three times': fails(job(), 900, 600, 300),
+    'is a nightly CronJob that failed twice': fails(job(), 30 * HOUR, 6 * HOUR),
+    "is an operator's crashing pod": bare(looping(app(), HOUR, 0), 'Cluster'),
+  },
+};
+
+for (const [urgency, stories] of Object.entries(STORIES))
+  describe(`a workload is listed with the urgency ${urgency}`, () => {
+    for (const [name, story] of Object.entries(stories))
+      it(`if it ${name}`, async () => {
+        const row = await rowOf(withLine(story));
+        assert.deepEqual([row.urgency, row.ended], [urgency, undefined], row.problem);
+      });
+  });
+
+describe('a container that was lost with its node', () => {
+  it('has not crashed, whatever happened before', async () => {
+    const lost = (story: PodStory) => story.writes(300, 'ERROR unrelated').exits(200, 255, 'Unknown');
+    for (const story of [app(), app().exits(2 * HOUR, 1), app().exits(1800, 255, 'Unknown'), once()]) {
+      const row = await rowOf(lost(story));
+      assert.deepEqual([row.problem, row.urgency, ageOf(row.ended)], ['1× lost with its node', 'none', 200]);
+      assert.match(row.cause, /lost with its node/);
+    }
+  });
+});
+
+describe('the count and the start of a crash', () => {
+  const predecessor = () =>
+    app()
+      .starts(1500)
+      .every(60, 1490, 200, (ago, story) => story.exits(ago, 2));
+  const again = (story: PodStory) => story.starts(100).exits(90, 1).exits(70, 1).exits(30, 1);
+  const COUNTED: Record<string, [PodStory, problem: string, since: number, rollout?: number]> = {
+    'a deleted predecessor': [again(predecessor().is(180, 'deleted')), '3× exited with code 1', 90, 101],
+    'a predecessor, without pod states': [again(predecessor()), '3× exited with code 1', 90, 101],
+    'a crash loop that has ended': [
+      looping(app(), 3 * HOUR, 2 * HOUR)
+        .exits(50, 1)
+        .exits(9, 1),
+      '2× exited with code 1',
+      50,
+    ],
+    'a single exit before the loop': [looping(app().exits(1800, 1), 600, 0), '2× exited with code 1', 600],
+    'the runs of a CronJob before a success': [
+      fails(fails(job(), 900, 800).completes(600), 300),
+      '1× exited with code 1',
+      300,
+    ],
+    'an earlier Job with the same name': [fails(once(), 900, 25), '1× exited with code 1', 25],
+    'a loss with the node': [looping(app(), 600, 0).exits(250, 255, 'Unknown'), '2× exited with code 1', 600],
+  };
+  for (const [name, [story, problem, since, rollout]] of Object.entries(COUNTED))
+    it(`leave out ${name}`, async () => {
+      const row = await rowOf(story);
+      assert.deepEqual(
+        [row.problem, ageOf(row.since), row.rollout && ageOf(row.rollout)],
+        [problem, since, rollout],
+      );
+    });
+
+  it('include all replicas, also after their deletion, and give no exit the code of another', async () => {
+    const crashing = (from: number) => looping(app(), from, 100).is(20, 'deleted');
+    assert.equal((await rowOf(together(crashing(900), crashing(800)))).problem, '6× exited with code 1');
+    const mixed = app().exits(200, 1).exits(100, 1).exits(30, 137, 'OOMKilled');
+    assert.equal((await rowOf(mixed)).problem, '3× crashed, the last time out of memory');
+  });
+});
+
+describe('the cause of a long report', () => {
+  const error = (text: string) => `2027-01-04 14:15:42.949144+00:00 [error] <0.144.0> ${text}`;
+  const FIRST = "You've tried to set heartbeet, but there is no setting with that name.";
+  const LAST =
+    'Kernel pid terminated (application_controller) ("{application_start_failure,rabbitmq_prelaunch}")';
+  /** As RabbitMQ 4.2 writes it. */
+  const REPORT = [
+    '  Did you mean one of these?',
+    '    heartbeat',
+    'Error preparing configuration in phase transform_datatypes:',
+    'BOOT FAILED',
+    'Error during startup: {error,failed_to_prepare_configuration}',
+    '    supervisor: {local,rabbit_prelaunch_sup}',
+    '    errorContext: start_error',
+    '    offender: [{pid,undefined},',
+    '               {restart_type,transient},',
+  ].map(error);
+
+  it('is the error that began it', async () => {
+    for (const times of [1, 10]) {
+      const story = app().writes(90, error('an earlier error')).writes(63, error(FIRST));
+      story.writes(62, ...Array(times).fill(REPORT).flat()).writes(60.5, LAST);
+      assert.match((await rowOf(story.exits(60, 1))).cause.split('\n')[0], /tried to set heartbeet/);
+    }
+  });
+});
