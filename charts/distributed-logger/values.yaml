@@ -394,10 +394,18 @@ alerts:
   alertmanagers: []
   # Alert only on workloads in these namespaces. Empty: all namespaces.
   namespaces: []
+  # Send no alerts about these namespaces, such as ci-*, or workloads, such as shop/load-test. * stands for any text.
+  exclude: []
   # Alert only on these kinds of problems: crash, kubernetes, requests, errors, silence. Empty: all kinds.
   kinds: []
+  # Up to 20 searches, such as {name: PaymentDeclined, query: '"card declined"', atLeast: 5, severity: critical}. A workload with at least atLeast matching lines within five minutes gets an alert with that name. atLeast is 1 by default, and severity is warning.
+  searches: []
+  # Name the alerts by their kind and severity, such as WorkloadCrashing, so that a critical alert cannot inhibit the warnings of other workloads. If false, all are named WorkloadInTrouble.
+  distinctNames: false
   # Leave the cause out of the alerts. The cause is log text, which anyone who can read Alertmanager or its notifications can see.
   omitCause: false
+  # Remote clusters whose alerts include the cause, in addition to those with sameNamespaces. "*" means all.
+  remoteCauses: []
   # Address of the web UI for the links in alerts, such as https://logs.example.com. Empty: the first host of the Ingress or the HTTPRoute; without one, you open the links with `dlog page`.
   externalUrl: ""
   tokenSecret:
@@ -418,6 +426,8 @@ alerts:
   basicAuthSecret:
     # Name of a Secret with the keys username and password, for basic authentication at Alertmanager. Empty: no basic authentication.
     name: ""
+  # Additional request headers for Alertmanager, such as {X-Scope-OrgID: shop} for Mimir. They appear in the pod's arguments, so they must not be secret.
+  headers: {}
   # Resource requests and limits of the sender. Its pod uses the nodeSelector, tolerations and priorityClassName of the loggers.
   resources:
     requests:
@@ -618,4 +628,4 @@ extraObjects: []
 remoteClusters: {}
 
 # Do not change this value. After `helm upgrade --reuse-values`, a newer chart uses it to determine which of its default values are missing.
-valuesRevision: 18
+valuesRevision: 19

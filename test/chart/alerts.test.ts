@@ -59,6 +59,32 @@ test('with values-pods.yaml one value is enough, and the sender can only read po
   );
 });
 
+test('searches, headers and remote clusters reach the sender as they were given', async () => {
+  const query = 'namespace:=shop "card: declined, twice"\n/\\$(HOME)$$/ # {a}\n';
+  const alerts = {
+    searches: [{ name: 'Declined', query, atLeast: 5_000_000, severity: 'critical' }],
+    headers: { 'X-Scope-OrgID': 12_345_678, 'X-Team': 'a$b' },
+    remoteCauses: ['edge'],
+  };
+  const remoteClusters = {
+    prod: { budgetBytes: '100Mi' },
+    twin: { budgetBytes: '100Mi', sameNamespaces: true },
+  };
+  const args = argumentsOf(await rendered(PODS, { alerts, remoteClusters }))
+    .filter((one) => !one.includes('/secrets/'))
+    // As the kubelet expands them.
+    .map((one) => one.replace(/\$\$|\$\(\w+\)/g, (found) => (found === '$$' ? '$' : 'expanded')));
+  assert.partialDeepStrictEqual(parseArguments(args.slice(1), {}).options, {
+    search: [{ ...alerts.searches[0], query: query.trim().replace('\n', ' ') }],
+    alertmanagerHeader: [
+      ['x-scope-orgid', '12345678'],
+      ['x-team', 'a$b'],
+    ],
+    loggers: `logs/${NAME}`,
+  });
+  assert.deepEqual(parseArguments(args.slice(1), {}).options.remoteCause, ['edge', 'twin']);
+});
+
 test('each file in the arguments is mounted', async () => {
   for (const login of [{ bearerTokenSecret: { name: 'bearer' } }, { basicAuthSecret: { name: 'login' } }]) {
     const alerts = { tokenSecret: { name: 'reader' }, caSecret: { name: 'ca' }, ...login };
@@ -86,6 +112,12 @@ test('values with which it cannot work give an error that names the remedy', asy
       [PODS, { alerts: { bearerTokenSecret: { name: 'a' }, basicAuthSecret: { name: 'b' } } }],
       /cannot be used together/,
     ],
+    [
+      [PODS, { alerts: { searches: Array(2).fill({ name: 'A', query: 'a' }) } }],
+      /two searches with the name A/,
+    ],
+    [[PODS, { alerts: { searches: [{ name: 'A' }] } }], /query/],
+    [[PODS, { alerts: { headers: { Authorization: 'a' } } }], /use alerts.bearerTokenSecret/],
     [[PODS, { alerts: { alertmanagers: ['http://ada:secret@alertmanager'] } }], /alertmanagers/],
   ])
     await assert.rejects(rendered(...values), message);

@@ -1,5 +1,5 @@
 // docs/how-to/alert.md on the README's install: a rollout that crashes gives one Slack message, and its rollback gives another.
-// It prints the time to the first message, and the CPU use with and without the sender.
+// Ordinary events in between raise no alert, and a search raises one. It prints the time to the first message, and the CPU use with and without the sender.
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { cp, mkdtempDisposable, readFile, writeFile } from 'node:fs/promises';
@@ -11,7 +11,9 @@ import { after, before, describe } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { findAlertmanager } from '../../scripts/tools/index.ts';
 import { viewIn } from '../../src/page/view.js';
-import { SLACK_CONFIG } from '../support/alertmanager.ts';
+import { Lab } from '../faults/lab.ts';
+import { uncordon } from '../faults/nemesis/drains.ts';
+import { SLACK_CONFIG, startAlertmanager } from '../support/alertmanager.ts';
 import { rowsOf, send } from '../support/api.ts';
 import { startCli } from '../support/cli.ts';
 import { eventually, Namespace } from '../support/cluster.ts';
@@ -19,7 +21,7 @@ import { S3_HOST as HOST } from '../support/kube-bucket.ts';
 import { loadImage } from '../support/kube-images.ts';
 import { blocksOf, runBlock } from '../support/kube-page.ts';
 import { installForPods } from '../support/kube-pods-install.ts';
-import { NAME, RECOVERY_MS, type Stack } from '../support/kube-stack.ts';
+import { RECOVERY_MS, type Stack } from '../support/kube-stack.ts';
 import { storySteps } from '../support/kube-story.ts';
 import { reachLeader } from './pods/access.ts';
 import { scriptPod, tokenIn } from './pods/install.ts';
@@ -30,18 +32,35 @@ const SENDER = 'app.kubernetes.io/component=alerts';
 const CAUSE = "KeyError: 'CHF'";
 /** Two rounds of the sender. */
 const MEASURED_MS = 60_000;
-/** More than the sender and Alertmanager need to end an alert and to say so. */
-const WATCHED_MS = 80_000;
+/** The boot, the three minutes in which crashes are forgiven, and a round. */
+const BOOT_MS = 240_000;
+const LOOKBACK_MS = 15 * 60_000;
+const FIRING = ['Declined pay firing', 'WorkloadCrashing pricing firing'];
+const SERVES = 'setInterval(() => console.log("rates are loaded"), 5000)';
 
-function pricing(script: string) {
-  const labels = { app: 'pricing' };
-  const { spec } = scriptPod('pricing', script, { restartPolicy: 'Always' });
+function deployment(name: string, script: string, replicas = 1) {
+  const labels = { app: name };
+  const { spec } = scriptPod(name, script, { restartPolicy: 'Always' });
   return {
     apiVersion: 'apps/v1',
     kind: 'Deployment',
-    metadata: { name: 'pricing' },
-    spec: { selector: { matchLabels: labels }, template: { metadata: { labels }, spec } },
+    metadata: { name },
+    spec: { replicas, selector: { matchLabels: labels }, template: { metadata: { labels }, spec } },
   };
+}
+
+function job(name: string, script: string, more = {}) {
+  const { spec } = scriptPod(name, script);
+  return { apiVersion: 'batch/v1', kind: 'Job', metadata: { name }, spec: { template: { spec }, ...more } };
+}
+
+/** Its first attempt fails. */
+function retriedJob() {
+  const indexed = { completions: 1, completionMode: 'Indexed', backoffLimitPerIndex: 2 };
+  const sync = job('sync', 'process.exit(process.env.FAILURES === "0" ? 1 : 0)', indexed);
+  const fieldPath = "metadata.annotations['batch.kubernetes.io/job-index-failure-count']";
+  sync.spec.template.spec.containers[0].env = [{ name: 'FAILURES', valueFrom: { fieldRef: { fieldPath } } }];
+  return sync;
 }
 
 /** The lab reaches no public registry, so it gets Debian's Alertmanager under the name that k8s/monitoring asks for. */
@@ -66,7 +85,21 @@ describe('alerts on a broken workload', { skip: HOST === '' && 'pods cannot reac
   const messages = [];
   const step = storySteps(() => stack.namespace.diagnose());
   const kubectl = (...args: string[]) => stack.namespace.kubectl(args);
-  const aboutShop = () => messages.filter(({ title }) => title.includes(`${shop.name}/`));
+  const aboutPricing = () => messages.filter(({ title }) => title.includes(`${shop.name}/pricing`));
+  /** A second Alertmanager runs on this machine, where it keeps its state through drains and reboots. */
+  let outside: Awaited<ReturnType<typeof startAlertmanager>>;
+  const notifications = () =>
+    outside.notified
+      .filter(({ labels }) => [undefined, shop.name, stack.namespace.name].includes(labels.namespace))
+      .map(({ labels, status }) => `${labels.alertname} ${labels.workload} ${status}`)
+      .sort();
+
+  /** On a slow cluster, the line of the search may be too old already. */
+  const assertOnlyFiring = () =>
+    assert.deepEqual(
+      notifications().filter((one) => one !== 'Declined pay resolved'),
+      FIRING,
+    );
 
   async function senderMetrics(): Promise<string> {
     const [{ metadata }] = await stack.namespace.pods(SENDER);
@@ -76,7 +109,8 @@ describe('alerts on a broken workload', { skip: HOST === '' && 'pods cannot reac
   const senderWorks = () =>
     eventually('the sender searches and delivers', RECOVERY_MS, async () => {
       await sleep(2000);
-      assert.equal((await senderMetrics()).match(/^\w+_alerts_(searching|delivering)\S* 1$/gm)?.length, 2);
+      const states = (await senderMetrics()).match(/^\w+_alerts_(searching|search_working|delivering)\b.*/gm);
+      assert.ok(states.length >= 3 && states.every((line) => line.endsWith(' 1')), `${states}`);
       return true;
     });
 
@@ -113,12 +147,17 @@ describe('alerts on a broken workload', { skip: HOST === '' && 'pods cannot reac
     await once(slack.listen(0, HOST), 'listening');
     cleanup.defer(() => slack.close().closeAllConnections());
     if (LAB) await loadAlertmanagerImage();
-    stack = await installForPods('values-pods.yaml', {}, cleanup);
+    const folder = cleanup.use(await mkdtempDisposable(join(tmpdir(), 'distributed-logger-alerts-')));
+    const owner = { after: (end) => cleanup.defer(end) };
+    outside = await startAlertmanager(owner, folder.path, { host: HOST, route: { group_interval: '10s' } });
+    const searches = [{ name: 'Declined', query: 'workload:=pay "card declined"' }];
+    stack = await installForPods('values-pods.yaml', { alerts: { searches } }, cleanup);
     shop = cleanup.use(await Namespace.create('shop'));
-    await shop.apply(pricing('setInterval(() => console.log("rates are loaded"), 5000)'));
+    await shop.apply(deployment('pricing', SERVES));
+    await shop.apply(deployment('web', SERVES, 3));
     const config = structuredClone(SLACK_CONFIG);
     config.receivers[0].slack_configs[0].api_url = `http://${HOST}:${slack.address().port}`;
-    config.route.group_interval = '10s';
+    Object.assign(config.route, { group_wait: '10s', group_interval: '10s' });
     await stack.namespace.apply({
       apiVersion: 'v1',
       kind: 'Secret',
@@ -139,7 +178,9 @@ describe('alerts on a broken workload', { skip: HOST === '' && 'pods cannot reac
     if (LAB) await kubectl('patch', MONITORING, '--type=json', '--patch', JSON.stringify(patch));
     await kubectl('rollout', 'status', MONITORING, '--timeout=5m');
     await measure('without the sender', false);
-    await runBlock(stack.namespace, upgrade);
+    // Its alert lasts for the lookback, so it comes first.
+    await shop.apply(job('pay', 'console.log("card declined")'));
+    await runBlock(stack.namespace, upgrade.replace(':9093}', `:9093,http://${outside.address}}`));
     await senderWorks();
 
     await using leader = await reachLeader(stack.namespace);
@@ -154,19 +195,19 @@ describe('alerts on a broken workload', { skip: HOST === '' && 'pods cannot reac
       const { status, text } = await send(`${leader.url}/api/v1/${path}`, { headers, ...request });
       assert.equal(status, 403, `${path}: ${text}`);
     }
-    assert.deepEqual(aboutShop(), []);
+    assert.deepEqual(aboutPricing(), []);
   });
 
   step('a rollout that crashes gives a message with the cause and a link to its lines', async () => {
     const rolloutMs = Date.now();
-    await shop.apply(pricing(`console.error("${CAUSE}"); process.exit(1)`));
+    await shop.apply(deployment('pricing', `console.error("${CAUSE}"); process.exit(1)`));
     const { title, text, timeMs } = await eventually(
       'Slack gets a message',
       RECOVERY_MS,
-      async () => aboutShop()[0],
+      async () => aboutPricing()[0],
     );
     console.log(`the first message came ${(timeMs - rolloutMs) / 1000} s after the rollout`);
-    assert.match(title, /^shop-\w+\/pricing exited (once|\d+ times) with code 1 since the rollout at /);
+    assert.match(title, /^\[critical\] shop-\w+\/pricing exited \d+ times with code 1 since the rollout at /);
     const [cause, command] = text.split('\n');
     assert.equal(cause, CAUSE);
 
@@ -194,21 +235,59 @@ describe('alerts on a broken workload', { skip: HOST === '' && 'pods cannot reac
     await kubectl('delete', 'pod', '--selector=distributed-logger/role=leader');
     await kubectl('delete', 'pod', `--selector=${SENDER}`);
     await senderWorks();
-    await sleep(WATCHED_MS);
-    assert.equal(aboutShop().length, 1);
+    assert.equal(aboutPricing().length, 1);
   });
 
-  step('the rollback gives the resolution', async () => {
+  step('a rollout, a Job with a retry and a drain of each node raise no alert', async () => {
+    await shop.apply(retriedJob());
+    await shop.kubectl(['rollout', 'restart', 'deployment/web']);
+    await shop.kubectl(['wait', '--for=condition=Complete', 'job/sync', '--timeout=3m']);
+    assert.equal((await shop.get('job', 'sync')).status.failed, 1);
+    for (const node of new Set((await stack.loggers()).map((logger) => logger.node))) {
+      cleanup.defer(() => uncordon(node));
+      for (const pods of ['app in (web, pricing)', 'app.kubernetes.io/name=distributed-logger'])
+        await kubectl(
+          'drain',
+          node,
+          `--pod-selector=${pods}`,
+          '--ignore-daemonsets',
+          '--delete-emptydir-data',
+          '--timeout=5m',
+        );
+      await uncordon(node);
+      await stack.rolledOut();
+    }
+    await senderWorks();
+    assertOnlyFiring();
+  });
+
+  step(
+    'a rebooted node raises no alert',
+    async () => {
+      const lab = Lab.fromEnvironment();
+      const [{ spec }] = await shop.pods('app=web');
+      await lab.node('kill', spec.nodeName);
+      await lab.node('start', spec.nodeName);
+      await sleep(BOOT_MS);
+      await senderWorks();
+      assertOnlyFiring();
+    },
+    { skip: !LAB && 'only the lab can reboot a node' },
+  );
+
+  step('the rollback and the age of the line give one resolution each', async () => {
     const rollbackMs = Date.now();
     await shop.kubectl(['rollout', 'undo', 'deployment/pricing']);
-    const { title, timeMs } = await eventually(
-      'Slack gets a message',
-      RECOVERY_MS,
-      async () => aboutShop()[1],
+    const { timeMs } = await eventually('Slack gets the resolution', RECOVERY_MS, async () =>
+      messages.find(({ title }) => /^Resolved: shop-\w+\/pricing/.test(title)),
     );
     console.log(`the resolution came ${(timeMs - rollbackMs) / 1000} s after the rollback`);
-    assert.match(title, /^Resolved: shop-\w+\/pricing/);
-    assert.equal(aboutShop().length, 2);
-    assert.ok(!messages.some((one) => one.title.includes(`${NAME}-alerts`)));
+    await eventually(
+      'both alerts are resolved',
+      LOOKBACK_MS,
+      async () => notifications().length >= 4 || undefined,
+    );
+    const resolved = FIRING.map((one) => one.replace('firing', 'resolved'));
+    assert.deepEqual(notifications(), [...FIRING, ...resolved].sort());
   });
 });

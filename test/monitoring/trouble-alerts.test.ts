@@ -18,10 +18,11 @@ import { startCli } from '../support/cli.ts';
 import { eventually } from '../support/eventually.ts';
 import { PodStory } from '../support/pod-story.ts';
 
-async function setUp(t, route = {}) {
+async function setUp(t, route = {}, more = {}) {
   const directory = await mkdtemp(join(tmpdir(), 'distributed-logger-alerts-'));
   const alertmanager = await startAlertmanager(t, directory, {
     route: { ...SLACK_CONFIG.route, group_wait: '0s', group_interval: '1s', ...route },
+    more,
   });
   t.after(() => rm(directory, { recursive: true, force: true }));
   const logger = await startStore(t);
@@ -61,7 +62,7 @@ test('a crash gives one notification and one resolution, whatever happens in bet
   const [{ attachments }] = await eventually('Slack gets it', () => slack.length > 0 && slack);
   assert.deepEqual(
     [attachments[0].title, attachments[0].text.trim(), attachments[0].title_link],
-    [summary, cause, link],
+    [`[critical] ${summary}`, cause, link],
   );
   const goesOn = async () => {
     const now = (await active()).filter((one) => one.labels.cluster === 'east');
@@ -147,7 +148,7 @@ test('log text stays text in Slack, and --omit-cause keeps it out of Alertmanage
   await sender.rounds();
   const [request] = await eventually('Slack gets it', () => slack.length > 0 && slack);
   const [{ title, fallback, text, mrkdwn_in, pretext, title_link }] = request.attachments;
-  assert.match(title, /^shop\/&lt;!here&gt; exited 4 times/);
+  assert.match(title, /^\[critical\] shop\/&lt;!here&gt; exited 4 times/);
   assert.deepEqual(
     [fallback, mrkdwn_in, pretext, title_link, request.link_names],
     [title, ['pretext'], undefined, undefined, undefined],
@@ -167,10 +168,64 @@ test('log text stays text in Slack, and --omit-cause keeps it out of Alertmanage
   assert.equal(labels.cluster, undefined);
 });
 
+test('an outage of many workloads gives one Slack message for each severity, and mutes no warning', async (t) => {
+  // The inhibition of kube-prometheus-stack.
+  const inhibit_rules = [
+    {
+      source_matchers: ['severity = critical'],
+      target_matchers: ['severity =~ warning|info'],
+      equal: ['namespace', 'alertname'],
+    },
+  ];
+  const { store, args, slack, active } = await setUp(
+    t,
+    { group_wait: '3s', group_interval: '1h' },
+    { inhibit_rules },
+  );
+  const names = ['a', 'b', '<!here>'];
+  const failing = (name: string) =>
+    new PodStory(name, Date.now()).every(10, 600, 0, 'ERROR panic: db refused');
+  const cron = new PodStory('sync', Date.now(), { kind: 'CronJob' })
+    .exits(30, 1)
+    .event(29, 'warn', 'BackoffLimitExceeded: no', 'workload');
+  await store([...names.map((name) => crashing(name)), failing('web'), cron]);
+  await (await startSender(t, [...args, '--distinct-names'])).rounds();
+  await eventually('Slack gets them', () => slack.length >= 2);
+  const [critical, warning] = slack
+    .map(({ attachments }) => attachments[0])
+    .sort((one, other) => one.title.localeCompare(other.title));
+  assert.match(critical.title, /^\[critical\] shop\/.* \(3 alerts\)$/);
+  assert.match(warning.title, /^\[warning\] shop\/.* \(2 alerts\)$/);
+  assert.deepEqual([critical.color, warning.color], ['danger', 'warning']);
+  assert.equal(`${critical.title}\n${critical.text}`.match(/ exited 4 times .*\nKeyError/g).length, 3);
+  assert.doesNotMatch(JSON.stringify(slack), /[<>]/);
+  assert.deepEqual([...new Set((await active()).map(({ status }) => status.state))], ['active']);
+});
+
+test('a matching line gives one notification through a restart, and removing the search resolves it', async (t) => {
+  const { store, args, notified, active } = await setUp(t);
+  await store(new PodStory('pay', Date.now()).writes(600, 'card declined'));
+  args.push('--sender=one', '--distinct-names');
+  for (const _ of ['first', 'second']) {
+    const sender = await startSender(t, [...args, '--search=name=Declined,query="card declined"']);
+    await sender.rounds(ROUNDS.ending + 1);
+    await sender.stop();
+    assert.deepEqual(namesOf(await active()), ['pay']);
+  }
+  await eventually('the notification arrives', () => notified.length > 0);
+  await (await startSender(t, args)).rounds();
+  await eventually('the resolution arrives', () => notified.length > 1);
+  assert.deepEqual(
+    notified.map(({ labels, status }) => `${labels.alertname} ${status}`),
+    ['Declined firing', 'Declined resolved'],
+  );
+  assert.equal(notified[0].annotations.cause, 'card declined');
+});
+
 test('5,000 broken workloads give a bounded and stable set of alerts, which can still end', async (t) => {
   const { store, args, active, requests } = await setUp(t, { group_by: ['alertname'], group_interval: '1h' });
   const stories = Array.from({ length: 5000 }, (_, at) =>
-    new PodStory(`app-${at}`, Date.now(), { namespace: `team-${at % 7}` }).exits(60, 1),
+    new PodStory(`app-${at}`, Date.now(), { namespace: `team-${at % 7}` }).exits(100, 1).exits(60, 1),
   );
   await store(stories);
   const start = () => startSender(t, [...args, '--limit', '2']);

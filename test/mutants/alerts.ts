@@ -9,11 +9,17 @@ const DELIVERY = 'src/cli/alerts/delivery.ts';
 const JOURNAL = 'src/cli/alerts/journal.ts';
 const LEDGER = 'src/cli/alerts/ledger.ts';
 const LISTS = 'src/cli/alerts/lists.ts';
+const MATCHES = 'src/cli/alerts/matches.ts';
+const SEARCH_ALERTS = 'src/cli/alerts/search-alerts.ts';
+const SEARCHES = 'src/cli/alerts/searches.ts';
+const SELECTION = 'src/cli/alerts/selection.ts';
 const SENDER = 'src/cli/alerts/sender.ts';
 
 const ledger = unit('cli/alerts/ledger');
 const lists = unit('cli/alerts/lists');
 const sender = unit('cli/alerts/sender');
+const searches = unit('cli/alerts/search-alerts');
+const matches = { tests: ['test/integration/cli/search-alerts.test.ts'] };
 const whole = { tests: ['test/integration/cli/alert-sender.test.ts'] };
 
 export const ALERT_MUTANTS = mutantsOf({
@@ -34,12 +40,7 @@ export const ALERT_MUTANTS = mutantsOf({
     '',
     lists,
   ],
-  'alerts: a problem that has ended alerts': [
-    LISTS,
-    '({ ended }) => ended === undefined',
-    '() => true',
-    lists,
-  ],
+  'alerts: a problem that has ended alerts': [LISTS, 'row.ended === undefined && ', '', lists],
   'alerts: a row that was not examined alerts': [LISTS, 'complete || cause !== undefined', 'true', lists],
   'alerts: a failed search for the cluster drops the label': [
     LISTS,
@@ -53,12 +54,12 @@ export const ALERT_MUTANTS = mutantsOf({
     'false ? ongoing :',
     lists,
   ],
-  'alerts: a search has no deadline': [LISTS, ', deadlineSignal(this.#selection.timeoutMs)]', ']', lists],
+  'alerts: a search has no deadline': [LISTS, ', deadlineSignal(this.#timeoutMs)]', ']', lists],
   'alerts: a recheck has too many terms': [LISTS, '.slice(0, RECHECK_MAX.workloads)', '', lists],
   'alerts: a recheck has too many characters': [LISTS, 'characters <= RECHECK_MAX.characters', 'true', lists],
   'alerts: a recheck ignores the selection': [LISTS, '[this.#selection.query, asked', '[asked', lists],
   'alerts: a name can change the query of a recheck': [
-    LISTS,
+    SELECTION,
     "value.replace(/[\"\\\\]/g, '\\\\$&')",
     'value',
     lists,
@@ -146,8 +147,8 @@ export const ALERT_MUTANTS = mutantsOf({
   ],
   'alerts: senders with different selections have one name': [
     COMMAND,
-    '[loggers, query, topics, kinds]',
-    '[loggers, topics, kinds]',
+    '[loggers, query, topics,',
+    '[loggers, topics,',
     whole,
   ],
   'alerts: the output of the sender is steady': [
@@ -159,7 +160,7 @@ export const ALERT_MUTANTS = mutantsOf({
 
   "alerts: another sender's alerts are adopted": [
     LEDGER,
-    'content.annotations.sender !== this.#policy.sender',
+    'alert.annotations.sender !== this.#policy.sender',
     'false',
     ledger,
   ],
@@ -173,8 +174,8 @@ export const ALERT_MUTANTS = mutantsOf({
   'alerts: any number of alerts is adopted': [LEDGER, 'this.#firing.size < this.#sizeMax', 'true', ledger],
   'alerts: an adopted alert keeps a cause that must be omitted': [
     LEDGER,
-    'this.#policy.omitsCause ?',
-    'false ?',
+    'adoptedOf(alert, this.#policy)',
+    'alert',
     ledger,
   ],
   'alerts: an adopted alert is sent without evidence': [
@@ -248,4 +249,59 @@ export const ALERT_MUTANTS = mutantsOf({
   'alerts: an alert ends before it starts': [LEDGER, 'Math.min(startsMs, endsMs)', 'startsMs', ledger],
   'alerts: a label is not read back as it was sent': [ALERT, 'workload.toWellFormed()', 'workload', ledger],
   'alerts: a cause has any length': [ALERT, 'text.length > TEXT_CHARS_MAX', 'false', ledger],
+
+  'alerts: a remote cause is sent': [LISTS, 'remoteClusterOf(row.example?.topic)', 'undefined', whole],
+  'alerts: the state of a remote pod is sent': [
+    LISTS,
+    'isUnknown(row) ? suspected :',
+    'isUnknown(row) ? undefined :',
+    whole,
+  ],
+  'alerts: a remote match is sent': [MATCHES, 'remoteClusterOf(record.topic)', 'undefined', whole],
+  'alerts: an adopted alert keeps a remote cause': [
+    ALERT,
+    'cause, content.labels.cluster,',
+    'cause, undefined,',
+    ledger,
+  ],
+  'alerts: a problem that is not urgent alerts': [LEDGER, " && urgencyOf(row) !== 'none'", '', ledger],
+  'alerts: a problem that is not urgent keeps an alert alive': [LEDGER, 'excess === 0 && ', '', ledger],
+  'alerts: a logger that is cut off gives the matches': [MATCHES, 'linearizable: true, ', '', matches],
+  'alerts: a query can escape from the selection': [MATCHES, '!this.#isValid', 'false', matches],
+  'alerts: the audit log matches a search': [SELECTION, ', ...this.#withoutOwnLines()', '', matches],
+  'alerts: an incomplete search ends an alert': [SEARCH_ALERTS, 'gap !== null || ', '', searches],
+  'alerts: a backlog ends the alert of a search': [SEARCH_ALERTS, ' || recovering > 0', '', searches],
+  'alerts: the alert of a late line ends at once': [
+    SEARCH_ALERTS,
+    ' || nowMs - alert.startsMs < WINDOW_MS',
+    '',
+    searches,
+  ],
+  "alerts: another sender's search alerts are adopted": [
+    SEARCH_ALERTS,
+    'alert.annotations.sender !== this.#wording.sender',
+    'false',
+    searches,
+  ],
+  'alerts: a late replica revives the alert of a search': [
+    SEARCH_ALERTS,
+    'this.#resolved.has(key)',
+    'false',
+    searches,
+  ],
+  'alerts: a search has any number of alerts': [SEARCH_ALERTS, 'own.size >= ALERTS_MAX', 'false', searches],
+  'alerts: a lost permission ends the alerts of a search': [
+    SEARCHES,
+    'await matches.requireReadable()',
+    'void 0',
+    searches,
+  ],
+  'alerts: costly searches delay the others': [
+    SEARCHES,
+    'isSuspect ? this.#suspect :',
+    'false ? this.#suspect :',
+    searches,
+  ],
+  'alerts: runs of a slow search pile up': [SEARCHES, 'entry.isBusy = true', 'void entry', searches],
+  'alerts: an outage is blamed on a search': [SEARCHES, 'isOwnFault || this.loggersWork', 'true', searches],
 });

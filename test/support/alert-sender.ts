@@ -1,5 +1,9 @@
 // A logger's API with stories of pods, and the sender of `dlog trouble --alertmanager`, whose rounds the test starts.
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import { createServer as createTlsServer } from 'node:https';
+import { json } from 'node:stream/consumers';
 import { senderOf } from '../../src/cli/alerts/command.ts';
 import { parseArguments } from '../../src/cli/arguments.ts';
 import { workloadsQueryOf } from '../../src/cli/commands/trouble.ts';
@@ -55,4 +59,19 @@ export async function startSender(t, args: string[]) {
     for (let done = 0; done < count; done += 1) await Promise.all(await sender.round());
   }
   return { sender, rounds, printed, stop };
+}
+
+/** Records the posts. `answer` gives the status, or null to leave the request open. A read gets `active`. */
+export async function startReceiver(t, answer = (_request) => 200, tls = null, active = []) {
+  const posts = [];
+  const listener = async (request, response) => {
+    if (request.method === 'POST') posts.push({ headers: request.headers, alerts: await json(request) });
+    const status = answer(request);
+    if (status !== null)
+      response.writeHead(status).end(JSON.stringify(request.method === 'GET' ? active : []));
+  };
+  const server = tls ? createTlsServer(tls, listener) : createServer(listener);
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  t.after(() => server.close().closeAllConnections());
+  return { posts, flag: `--alertmanager=${tls ? 'https' : 'http'}://127.0.0.1:${server.address().port}` };
 }

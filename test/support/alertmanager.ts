@@ -35,11 +35,11 @@ export async function startProgram(
   return child;
 }
 
-/** `notified` collects the alerts of all notifications, and `slack` the requests to Slack. `route` replaces parts of the route. */
+/** `notified` collects the alerts of all notifications, and `slack` the requests to Slack. `route` replaces parts of the route, and `more` adds to the configuration. */
 export async function startAlertmanager(
   owner: Owner,
   directory: string,
-  { host = '127.0.0.1', route = {} } = {},
+  { host = '127.0.0.1', route = {}, more = {} } = {},
 ) {
   const notified = [];
   const slack = [];
@@ -57,6 +57,7 @@ export async function startAlertmanager(
   const config = {
     route: { group_by: ['...'], group_wait: '0s', ...route, receiver: 'test' },
     receivers: [{ name: 'test', webhook_configs: [{ url }], slack_configs }],
+    ...more,
   };
   await writeFile(join(directory, `alertmanager-${port}.yaml`), JSON.stringify(config));
   const address = `${host}:${port}`;

@@ -393,3 +393,9 @@
     excludeContainers: []
     excludeLines: []
     proxy: ""
+- alerts:
+    exclude: []
+    searches: []
+    distinctNames: false
+    remoteCauses: []
+    headers: {}

@@ -1,9 +1,28 @@
-// The labels and annotations of the alert for a row of the trouble list.
-import type { TroubleRow } from '../../contract/trouble.ts';
-import { oneLine, printableLines } from '../../lib/text.ts';
+// The labels and annotations of the alerts.
+import { type TroubleRow, urgencyOf } from '../../contract/trouble.ts';
+import { grouped, oneLine, printableLines } from '../../lib/text.ts';
 
-export const WORKLOAD_ALERT = 'WorkloadInTrouble';
+const WORKLOAD_ALERT = 'WorkloadInTrouble';
 export const CUT_ALERT = 'TroubleListCut';
+const FAILING_SEARCH_ALERT = 'AlertSearchFailing';
+/** The label `kind` of the alerts of searches, whose names the user chooses. */
+export const SEARCH_KIND = 'search';
+
+/** With --distinct-names. No name has two severities, so a critical alert cannot inhibit the warnings of other workloads. */
+const DISTINCT_NAMES = {
+  crash: { critical: 'WorkloadCrashing', warning: 'WorkloadFailed' },
+  kubernetes: { critical: 'WorkloadStuck', warning: 'WorkloadFailed' },
+  requests: { warning: 'WorkloadFailingRequests' },
+  errors: { warning: 'WorkloadLoggingErrors' },
+  silence: { warning: 'WorkloadStoppedLogging' },
+} as Readonly<Record<TroubleRow['kind'], Texts>>;
+
+/** Those of all alerts about the trouble list. */
+export const TROUBLE_ALERTS = [
+  WORKLOAD_ALERT,
+  CUT_ALERT,
+  ...new Set(Object.values(DISTINCT_NAMES).flatMap((names) => Object.values(names))),
+];
 
 export type Texts = Readonly<Record<string, string>>;
 
@@ -25,6 +44,9 @@ export interface Wording {
   readonly topics: readonly string[];
   readonly externalUrl: string | undefined;
   readonly omitsCause: boolean;
+  /** The remote clusters whose log text may be sent. */
+  readonly remoteCauses?: readonly string[] | undefined;
+  readonly hasDistinctNames?: boolean;
 }
 
 export type Names = { readonly [Name in 'cluster' | 'namespace' | 'workload']?: string | undefined };
@@ -33,16 +55,36 @@ export type Names = { readonly [Name in 'cluster' | 'namespace' | 'workload']?: 
 export interface Row extends TroubleRow {
   /** The list has only one cluster, so the summary leaves out its name. */
   readonly isOnlyCluster?: true;
+  /** The remote cluster from which its cause comes. */
+  readonly remote?: string;
 }
 
-const TEXT_CHARS_MAX = 1000;
+/** See --search. */
+export interface Search {
+  readonly name: string;
+  readonly query: string;
+  readonly atLeast: number;
+  readonly severity: string;
+}
+
+/** A workload that has reached the threshold of a search. */
+export interface Match {
+  readonly names: Names;
+  /** The most lines in one window. */
+  readonly count: number;
+  /** The start of the first step with a line, and the end of the last. */
+  readonly firstMs: number;
+  readonly lastMs: number;
+  /** Selects its lines. */
+  readonly query: string;
+  readonly newest?: { readonly text: string; readonly remote: string | undefined; readonly lastMs: number };
+}
+
+export const TEXT_CHARS_MAX = 1000;
 /** A link begins this long before the problem, to show what led to it. */
 const LEAD_MS = 5 * 60_000;
 /** `dlog page` opens such a link, and ignores its host. */
 const NO_ADDRESS = 'http://localhost';
-
-export const severityOf = ({ kind }: TroubleRow): string =>
-  kind === 'crash' || kind === 'kubernetes' ? 'critical' : 'warning';
 
 /** Alertmanager drops empty labels, and replaces a lone surrogate. A label must be read back as it was sent. */
 export const namesOf = ({ cluster, namespace, workload }: Names): Texts => ({
@@ -61,17 +103,21 @@ function clockOf(timeMs: number, nowMs: number): string {
   return `${time.slice(isToday ? 11 : 0, 16).replace('T', ' ')} UTC`;
 }
 
+const nameOf = ({ cluster, namespace, workload }: Names): string =>
+  [cluster, namespace, workload || '(no workload)'].filter(Boolean).join('/');
+
 function summaryOf(row: Row, nowMs: number): string {
-  const names = [!row.isOnlyCluster && row.cluster, row.namespace, row.workload || '(no workload)'];
-  const name = names.filter(Boolean).join('/');
+  const name = nameOf(row.isOnlyCluster ? { ...row, cluster: undefined } : row);
   const when =
     row.rollout === undefined
       ? `since ${clockOf(row.since, nowMs)}${row.orEarlier ? ' or earlier' : ''}`
       : `since the rollout at ${clockOf(row.rollout, nowMs)}`;
-  const crash = row.kind === 'crash' && /^([\d,]+)× (.+?)( with code -?\d+)?$/.exec(row.problem);
+  const crash =
+    row.kind === 'crash' &&
+    /^([\d,]+)× (?!lost)(.+?)( with code -?\d+|, the last time .+)?$/.exec(row.problem);
   if (!crash) return `${name}: ${row.problem}, ${when}`;
   const [, count, verb, code = ''] = crash;
-  return `${name} ${verb} ${count === '1' ? 'once' : `${count} times`}${code} ${when}`;
+  return `${name} ${verb} ${count === '1' ? 'once' : `${count} times`}${code}${code.startsWith(',') ? ',' : ''} ${when}`;
 }
 
 function linkTo(view: Texts, { topics, externalUrl }: Wording): string {
@@ -87,12 +133,27 @@ function contentOf(labels: Texts, texts: Texts, link: string, { sender, external
   };
 }
 
+/** Routes often match only the namespace, and would give a remote cluster's text to the local team that has the same namespace. */
+function causeOf(cause: string | undefined, remote: string | undefined, wording: Wording): Texts {
+  const { omitsCause, remoteCauses = [] } = wording;
+  const isAllowed = remote === undefined || remoteCauses.includes(remote) || remoteCauses.includes('*');
+  return cause === undefined || omitsCause || !isAllowed ? {} : { cause: clipped(printableLines(cause)) };
+}
+
+/** An earlier sender may have had other settings. Until a search shows where the cause is from, any cluster may be a remote one. */
+export function adoptedOf({ startsAt: _, endsAt: __, ...content }: Alert, wording: Wording): Content {
+  const { cause, ...others } = content.annotations;
+  return { ...content, annotations: { ...others, ...causeOf(cause, content.labels.cluster, wording) } };
+}
+
 export function workloadAlertOf(row: Row, wording: Wording, nowMs: number): Content {
   const { kind, cause, query, since, example } = row;
-  const labels = { alertname: WORKLOAD_ALERT, ...namesOf(row), kind, severity: severityOf(row) };
+  const severity = urgencyOf(row);
+  const alertname = (wording.hasDistinctNames && DISTINCT_NAMES[kind][severity]) || WORKLOAD_ALERT;
+  const labels = { alertname, ...namesOf(row), kind, severity };
   const texts = {
     summary: clipped(oneLine(summaryOf(row, nowMs))),
-    ...(cause !== undefined && !wording.omitsCause && { cause: clipped(printableLines(cause)) }),
+    ...causeOf(cause, row.remote, wording),
   };
   // The period has an end, so that the link still shows the failure after a rollback.
   const view = {
@@ -111,4 +172,33 @@ export function cutAlertOf(description: string, wording: Wording): Content {
     description: clipped(oneLine(description)),
   };
   return contentOf(labels, texts, linkTo({}, wording), wording);
+}
+
+export function searchAlertOf({ name, severity }: Search, match: Match, wording: Wording): Content {
+  const { names, count, firstMs, lastMs, query, newest } = match;
+  const labels = { alertname: name, ...namesOf(names), kind: SEARCH_KIND, severity };
+  const lines =
+    count === 1 ? 'a line that matches' : `${grouped(count)} lines within five minutes that match`;
+  const texts = {
+    summary: clipped(oneLine(`${nameOf(names)} logged ${lines} ${name}`)),
+    ...causeOf(newest?.text, newest?.remote, wording),
+  };
+  const view = { q: query, since: new Date(firstMs).toISOString(), until: new Date(lastMs).toISOString() };
+  return contentOf(labels, texts, linkTo(view, wording), wording);
+}
+
+export function failingSearchAlertOf({ name, query }: Search, reason: string, wording: Wording): Content {
+  const { sender } = wording;
+  const labels = {
+    alertname: FAILING_SEARCH_ALERT,
+    kind: SEARCH_KIND,
+    search: name,
+    severity: 'warning',
+    sender,
+  };
+  const texts = {
+    summary: `The search ${name} fails, so its alerts may be missing`,
+    description: clipped(oneLine(reason)),
+  };
+  return contentOf(labels, texts, linkTo({ q: query.toWellFormed(), since: '15m' }, wording), wording);
 }

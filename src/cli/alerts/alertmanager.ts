@@ -1,7 +1,7 @@
 // Calls the v2 API of one Alertmanager.
 import { type Http, type HttpRequest, readBody } from '../../client/internal.ts';
 import { deadlineSignal } from '../../lib/deadline.ts';
-import { type Alert, CUT_ALERT, type Texts, WORKLOAD_ALERT } from './alert.ts';
+import { type Alert, SEARCH_KIND, type Texts, TROUBLE_ALERTS } from './alert.ts';
 
 const PATH = '/api/v2/alerts';
 /** The default of Prometheus. */
@@ -27,20 +27,24 @@ function alertsIn(value: unknown): Alert[] {
 export class Alertmanager {
   readonly url: string;
   readonly #http: Http;
-  readonly #authorization: () => string;
+  readonly #headers: () => Texts;
   readonly #stop: AbortSignal;
 
-  /** `authorization` gives the value of that header, or an empty string. */
-  constructor(url: string, http: Http, authorization: () => string, stop: AbortSignal) {
+  constructor(url: string, http: Http, headers: () => Texts, stop: AbortSignal) {
     this.url = url;
     this.#http = http;
-    this.#authorization = authorization;
+    this.#headers = headers;
     this.#stop = stop;
   }
 
   /** The alerts of all senders that have not ended, including silenced ones. */
   async active(): Promise<Alert[]> {
-    const query = new URLSearchParams({ filter: `alertname=~"${WORKLOAD_ALERT}|${CUT_ALERT}"` });
+    const ofTrouble = await this.#matching(`alertname=~"${TROUBLE_ALERTS.join('|')}"`);
+    return [...ofTrouble, ...(await this.#matching(`kind="${SEARCH_KIND}"`))];
+  }
+
+  async #matching(filter: string): Promise<Alert[]> {
+    const query = new URLSearchParams({ filter });
     const body = await this.#call({ method: 'GET', path: `${PATH}?${query}` });
     return alertsIn(JSON.parse(body.toString()));
   }
@@ -51,8 +55,7 @@ export class Alertmanager {
 
   /** Follows no redirect, so the credentials go only to the given address. */
   #call(request: HttpRequest): Promise<Buffer> {
-    const authorization = this.#authorization();
-    const headers = { 'content-type': 'application/json', ...(authorization && { authorization }) };
+    const headers = { ...this.#headers(), 'content-type': 'application/json' };
     // The timeout of Http starts again while a response trickles in.
     const signal = AbortSignal.any([this.#stop, deadlineSignal(2 * TIMEOUT_MS)]);
     return this.#http.request(

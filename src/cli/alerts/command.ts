@@ -12,12 +12,14 @@ import { VERSION } from '../../version.ts';
 import type { CommandContext } from '../context.ts';
 import { CliError } from '../failures.ts';
 import { Alertmanager } from './alertmanager.ts';
-import { authoritiesOf, authorizationOf, loggerAccessOf } from './credentials.ts';
+import { authoritiesOf, headersOf, loggerAccessOf } from './credentials.ts';
 import { Journal } from './journal.ts';
 import type { Policy } from './ledger.ts';
 import { Lists } from './lists.ts';
+import { Matches } from './matches.ts';
 import { createSenderMetrics, type SenderMetrics } from './metrics.ts';
 import { ALERTS_PER_SEVERITY, type AlertOptions } from './options.ts';
+import { Selection } from './selection.ts';
 import { Sender } from './sender.ts';
 
 const ROUND_MS = 30_000;
@@ -34,15 +36,17 @@ function policyOf({ invocation }: Context, query: string): Policy {
   const topics = options.allTopics ? ['*'] : (options.topic ?? DEFAULT_TOPICS);
   const kinds = options.kind ?? TROUBLE_KINDS;
   const loggers = [client.target, client.consul?.urls, invocation.cluster, kube?.context, kube?.release];
+  const more = [...(options.exclude ?? []), ...(options.search ?? []).map(({ name }) => name)];
+  const selected = JSON.stringify([loggers, query, topics, kinds, ...more]);
   return {
-    sender:
-      options.sender ??
-      `dlog-${hash('sha256', JSON.stringify([loggers, query, topics, kinds])).slice(0, 12)}`,
+    sender: options.sender ?? `dlog-${hash('sha256', selected).slice(0, 12)}`,
     topics,
     kinds,
     limit: options.limit ?? ALERTS_PER_SEVERITY,
     externalUrl: options.externalUrl,
     omitsCause: options.omitCause === true,
+    remoteCauses: options.remoteCause,
+    hasDistinctNames: options.distinctNames === true,
   };
 }
 
@@ -68,7 +72,13 @@ export async function senderOf(
   const { options, timeoutMs } = invocation;
   const { signal } = terminal;
   const policy = policyOf(context, query);
-  const authorization = authorizationOf(options);
+  const headers = headersOf(options);
+  const selection = new Selection({
+    query,
+    topics: policy.topics,
+    excluded: options.exclude,
+    loggers: options.loggers,
+  });
   // Without dlog's listener for retries, which ends the command at a TLS problem.
   const client = new LogClient({ ...context.options, ...loggerAccessOf(context), onRetry: () => {} });
   cleanup.defer(() => client.close());
@@ -78,9 +88,10 @@ export async function senderOf(
   const probes = await serveMetrics(options.metricsAddress, metrics);
   cleanup.defer(() => probes?.close());
   return new Sender({
-    lists: new Lists(client, { query, topics: policy.topics, timeoutMs }, signal),
+    lists: new Lists(client, selection, timeoutMs, signal),
+    searches: (options.search ?? []).map((search) => new Matches(search, client, selection, signal)),
     alertmanagers: [...new Set(options.alertmanager)].map(
-      (url) => new Alertmanager(url, http, authorization, signal),
+      (url) => new Alertmanager(url, http, headers, signal),
     ),
     policy,
     // An interruption aborts the requests, which is no failure.

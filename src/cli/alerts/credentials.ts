@@ -45,7 +45,7 @@ export const authoritiesOf = ({ alertmanagerCaFile: file }: AlertOptions): Pick<
   file === undefined ? {} : { ca: followed(file, PEM) };
 
 /** Gives the Authorization header for Alertmanager, or an empty string. */
-export function authorizationOf(options: AlertOptions): () => string {
+function authorizationOf(options: AlertOptions): () => string {
   const { alertmanagerTokenFile, alertmanagerUsernameFile, alertmanagerPasswordFile } = options;
   if (alertmanagerTokenFile !== undefined) {
     const token = followed(alertmanagerTokenFile, TOKEN);
@@ -55,4 +55,14 @@ export function authorizationOf(options: AlertOptions): () => string {
   const username = followed(alertmanagerUsernameFile, LINE);
   const password = followed(alertmanagerPasswordFile, LINE);
   return () => `Basic ${Buffer.from(`${username()}:${password()}`).toString('base64')}`;
+}
+
+/** Gives the headers of a request to Alertmanager. */
+export function headersOf(options: AlertOptions): () => Record<string, string> {
+  const given = Object.fromEntries(options.alertmanagerHeader ?? []);
+  const authorizationNow = authorizationOf(options);
+  return () => {
+    const authorization = authorizationNow();
+    return { ...given, ...(authorization && { authorization }) };
+  };
 }

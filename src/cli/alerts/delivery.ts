@@ -1,4 +1,4 @@
-// Sends the ledger's alerts to one Alertmanager. It has no queue: a round is skipped while the previous one is still being sent, and
+// Sends the ledgers' alerts to one Alertmanager. It has no queue: a round is skipped while the previous one is still being sent, and
 // each round sends the present state.
 import { messageOf } from '../../errors.ts';
 import type { Alert } from './alert.ts';
@@ -10,27 +10,32 @@ import type { SenderMetrics } from './metrics.ts';
 /** Alerts in one request, as in Prometheus 2. */
 const BATCH = 64;
 
+/** One for the trouble list, and one for the searches. */
+type Ledgers = readonly Pick<Ledger, 'adopt' | 'outgoing'>[];
+
 export class Delivery {
   readonly #alertmanager: Alertmanager;
-  readonly #ledger: Ledger;
+  readonly #ledgers: Ledgers;
   readonly #journal: Journal;
   readonly #metrics: SenderMetrics;
   readonly #deliveredEnds = new WeakSet<Alert>();
   #adoption: Promise<void> | null = null;
   #running: Promise<void> | null = null;
 
-  constructor(alertmanager: Alertmanager, ledger: Ledger, journal: Journal, metrics: SenderMetrics) {
+  constructor(alertmanager: Alertmanager, ledgers: Ledgers, journal: Journal, metrics: SenderMetrics) {
     this.#alertmanager = alertmanager;
-    this.#ledger = ledger;
+    this.#ledgers = ledgers;
     this.#journal = journal;
     this.#metrics = metrics;
     metrics.deliveryFailures.labels(alertmanager.url).inc(0);
   }
 
-  /** Gives the ledger the alerts of an earlier sender. It reads them once, or again after a failure. */
+  /** Gives the ledgers the alerts of an earlier sender. It reads them once, or again after a failure. */
   adopt(): Promise<void> {
     this.#adoption ??= this.#alertmanager.active().then(
-      (alerts) => this.#ledger.adopt(alerts),
+      (alerts) => {
+        for (const ledger of this.#ledgers) ledger.adopt(alerts);
+      },
       (error: unknown) => {
         this.#adoption = null;
         throw error;
@@ -45,6 +50,12 @@ export class Delivery {
       this.#running = null;
     });
     return this.#running;
+  }
+
+  /** Sends a state that is no older than this call. Never rejects. */
+  async sendAgain(): Promise<void> {
+    await this.#running;
+    await this.send();
   }
 
   async #send(): Promise<void> {
@@ -64,7 +75,9 @@ export class Delivery {
   }
 
   async #post(): Promise<void> {
-    const { firing, resolved } = this.#ledger.outgoing(Date.now());
+    const outgoing = this.#ledgers.map((ledger) => ledger.outgoing(Date.now()));
+    const firing = outgoing.flatMap((one) => one.firing);
+    const resolved = outgoing.flatMap((one) => one.resolved);
     const alerts = [...firing, ...resolved.filter((alert) => !this.#deliveredEnds.has(alert))];
     // An empty request shows a wrong address or token before the first alert depends on it.
     for (let at = 0; at === 0 || at < alerts.length; at += BATCH)

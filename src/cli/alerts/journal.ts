@@ -8,6 +8,9 @@ const PRINTS = { max: 6, windowMs: 16 * 60_000 } as const;
 /** Lines within this time count as one print, as those of one round do. */
 const BURST_MS = 1000;
 
+/** The field `logger` of each line, by which searches for alerts leave it out. */
+export const JOURNAL_LOGGER = 'dlog-alerts';
+
 export class Journal {
   readonly #write: (text: string) => void;
   readonly #printed = new Map<string, string>();
@@ -26,6 +29,8 @@ export class Journal {
       this.#printsMs.push(nowMs);
     }
     this.#printed.set(subject, msg);
-    this.#write(jsonLine({ level: 'info', time: new Date(nowMs).toISOString(), msg }));
+    this.#write(
+      jsonLine({ level: 'info', time: new Date(nowMs).toISOString(), logger: JOURNAL_LOGGER, msg }),
+    );
   }
 }

@@ -1,16 +1,18 @@
 // Decides which alerts fire. An alert ends only on evidence that its problem has ended, and keeps its labels until then.
 // Time is counted in rounds, each of which has one trouble list or a failed search.
-import { TROUBLE_KINDS, type TroubleRow } from '../../contract/trouble.ts';
+import { TROUBLE_KINDS, type TroubleRow, URGENCIES, urgencyOf } from '../../contract/trouble.ts';
 import { grouped } from '../../lib/text.ts';
 import {
   type Alert,
+  adoptedOf,
   type Content,
   CUT_ALERT,
   cutAlertOf,
   type Names,
   namesOf,
   type Row,
-  severityOf,
+  SEARCH_KIND,
+  type Texts,
   type Wording,
   workloadAlertOf,
 } from './alert.ts';
@@ -26,7 +28,7 @@ export const ROUNDS = {
   ending: 2,
   /** After an outage the collectors have a backlog. Up to this many lists then end no alert, and start none for an old problem. */
   recovery: 4,
-  /** Between two crashes, a workload's row may show a lesser problem. The kubelet restarts a container well within this time. */
+  /** Between two crashes, a workload's row may show a lesser problem, or one that is not urgent yet. The kubelet restarts a container well within this time. */
   fading: 30,
   /** So many incomplete lists in a row count as a cut list. */
   incomplete: 10,
@@ -63,6 +65,11 @@ const keyOfAlert = ({ labels }: Content): string =>
   labels.alertname === CUT_ALERT ? CUT_ALERT : keyOf(labels, labels.severity);
 const rankOf = (kind = ''): number => (TROUBLE_KINDS as readonly string[]).indexOf(kind);
 
+function hides(row: Row, { kind, severity = '' }: Texts): boolean {
+  const excess = URGENCIES.indexOf(urgencyOf(row)) - (URGENCIES as readonly string[]).indexOf(severity);
+  return excess > 0 || (excess === 0 && rankOf(row.kind) < rankOf(kind));
+}
+
 export class Ledger {
   readonly #policy: Policy;
   readonly #firing = new Map<string, Firing>();
@@ -92,21 +99,19 @@ export class Ledger {
 
   /** Takes over the active alerts that this sender posted before it was restarted. */
   adopt(alerts: readonly Alert[]): void {
-    for (const { startsAt, endsAt: _, ...content } of alerts) {
-      if (content.annotations.sender !== this.#policy.sender) continue;
+    for (const alert of alerts) {
+      if (alert.annotations.sender !== this.#policy.sender || alert.labels.kind === SEARCH_KIND) continue;
+      const content = adoptedOf(alert, this.#policy);
       const key = keyOfAlert(content);
       const known = this.#firing.get(key);
       if (known?.isSent || this.#resolved.has(labelsKeyOf(content))) continue;
-      const startsMs = Date.parse(startsAt);
+      const startsMs = Date.parse(alert.startsAt);
       if (known !== undefined) {
         known.content = { ...known.content, labels: content.labels };
         known.startsMs = startsMs;
         known.isSent = true;
-      } else if (this.#firing.size < this.#sizeMax) {
-        const { cause: __, ...withoutCause } = content.annotations;
-        const annotations = this.#policy.omitsCause ? withoutCause : content.annotations;
-        this.#start(key, { ...content, annotations }, startsMs, { isSent: true, isDue: false });
-      }
+      } else if (this.#firing.size < this.#sizeMax)
+        this.#start(key, content, startsMs, { isSent: true, isDue: false });
     }
   }
 
@@ -155,7 +160,7 @@ export class Ledger {
       .map(({ content }) => content.labels);
     const counts = this.#countsBySeverity();
     const suspects = this.#suspects.filter(
-      (row) => this.#needsAlert(row) && (counts.get(severityOf(row)) ?? 0) < this.#policy.limit,
+      (row) => this.#needsAlert(row) && (counts.get(urgencyOf(row)) ?? 0) < this.#policy.limit,
     );
     // Suspects whose problem is over stay in the list, and must not use up every turn.
     suspects.push(...suspects.splice(0, ((this.#round - 1) * SUSPECTS_STEP) % (suspects.length || 1)));
@@ -181,13 +186,12 @@ export class Ledger {
 
   /** The alerts to send now. An ended alert is the same object in each call. */
   outgoing(nowMs: number): { firing: Alert[]; resolved: Alert[] } {
-    for (const [key, { endsAt }] of this.#resolved)
-      if (this.#resolved.size > this.#sizeMax || Date.parse(endsAt) < nowMs - LIFETIME_MS)
-        this.#resolved.delete(key);
+    for (const [key, alert] of this.#resolved)
+      if (this.#resolved.size > this.#sizeMax || isExpired(alert, nowMs)) this.#resolved.delete(key);
     const due = [...this.#firing.values()].filter(({ isDue }) => isDue);
     for (const alert of due) alert.isSent = true;
     return {
-      firing: due.map((alert) => timed(alert, nowMs + LIFETIME_MS)),
+      firing: due.map((alert) => firingAt(alert, nowMs)),
       resolved: [...this.#resolved.values()],
     };
   }
@@ -201,10 +205,10 @@ export class Ledger {
     for (const alert of alerts) {
       const { labels } = alert.content;
       const row = byWorkload.get(workloadKeyOf(labels));
-      if (row && severityOf(row) === labels.severity && this.#policy.kinds.includes(row.kind))
+      if (row && urgencyOf(row) === labels.severity && this.#policy.kinds.includes(row.kind))
         this.#confirm(alert, workloadAlertOf(row, this.#policy, nowMs));
       // A workload has one row, so a worse problem hides this one.
-      else if (row && rankOf(row.kind) < rankOf(labels.kind)) this.#confirm(alert, alert.content);
+      else if (row && hides(row, labels)) this.#confirm(alert, alert.content);
       else if (isWhole) this.#miss(alert, row ? ROUNDS.fading : ROUNDS.ending, nowMs);
       else alert.isDue = true;
     }
@@ -218,16 +222,12 @@ export class Ledger {
       if (!this.#needsAlert(row)) continue;
       const isConfirmed = this.#isRecovered && (this.#listedBefore?.has(workloadKeyOf(row)) ?? true);
       if (row.since < nowMs - FRESH_MS && !isConfirmed) continue;
-      const severity = severityOf(row);
+      const severity = urgencyOf(row);
       const count = counts.get(severity) ?? 0;
       counts.set(severity, count + 1);
       if (count >= this.#policy.limit) leftOut += 1;
-      else
-        this.#start(
-          keyOf(row, severity),
-          workloadAlertOf(row, this.#policy, nowMs),
-          Math.min(row.since, nowMs),
-        );
+      // Alertmanager skips its group_wait for an alert that has started earlier, and would notify of simultaneous crashes separately.
+      else this.#start(keyOf(row, severity), workloadAlertOf(row, this.#policy, nowMs), nowMs);
     }
     return leftOut;
   }
@@ -236,7 +236,7 @@ export class Ledger {
     const counts = this.#countsBySeverity();
     const waiting = Map.groupBy(
       rows.filter((row) => this.#needsAlert(row)),
-      severityOf,
+      urgencyOf,
     );
     return [...waiting].some(
       ([severity, { length }]) => (counts.get(severity) ?? 0) + length > this.#policy.limit,
@@ -244,8 +244,8 @@ export class Ledger {
   }
 
   #needsAlert(row: Row): boolean {
-    const hasAlert = [severityOf(row), 'critical'].some((severity) => this.#firing.has(keyOf(row, severity)));
-    return !hasAlert && this.#policy.kinds.includes(row.kind);
+    const hasAlert = [urgencyOf(row), 'critical'].some((severity) => this.#firing.has(keyOf(row, severity)));
+    return !hasAlert && urgencyOf(row) !== 'none' && this.#policy.kinds.includes(row.kind);
   }
 
   #countsBySeverity(): Map<string | undefined, number> {
@@ -281,16 +281,25 @@ export class Ledger {
     alert.checkedRound = this.#round;
     if (alert.absences < absencesMax || !this.#isRecovered) return;
     this.#firing.delete(keyOfAlert(alert.content));
-    this.#resolved.set(labelsKeyOf(alert.content), timed(alert, nowMs - SKEW_MS));
+    this.#resolved.set(labelsKeyOf(alert.content), endedAt(alert, nowMs));
   }
 }
 
-/** The next alert of a workload may have another kind, and then does not replace the end of this one. */
-const labelsKeyOf = (content: Content): string => `${content.labels.kind} ${keyOfAlert(content)}`;
+/** The next alert of a workload may have another name or kind, and then does not replace the end of this one. */
+const labelsKeyOf = (content: Content): string =>
+  `${content.labels.alertname} ${content.labels.kind} ${keyOfAlert(content)}`;
+
+type Started = Pick<Firing, 'content' | 'startsMs'>;
 
 /** Alertmanager rejects an alert that ends before it starts. */
-const timed = ({ content, startsMs }: Firing, endsMs: number): Alert => ({
+const timed = ({ content, startsMs }: Started, endsMs: number): Alert => ({
   ...content,
   startsAt: new Date(Math.min(startsMs, endsMs)).toISOString(),
   endsAt: new Date(endsMs).toISOString(),
 });
+
+export const firingAt = (alert: Started, nowMs: number): Alert => timed(alert, nowMs + LIFETIME_MS);
+export const endedAt = (alert: Started, nowMs: number): Alert => timed(alert, nowMs - SKEW_MS);
+/** By now, every Alertmanager has ended it by itself. */
+export const isExpired = ({ endsAt }: Alert, nowMs: number): boolean =>
+  Date.parse(endsAt) < nowMs - LIFETIME_MS;

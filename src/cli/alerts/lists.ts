@@ -1,10 +1,12 @@
 // Fetches the trouble list for the alert sender.
 import type { LogClient, SearchOptions, SearchTrouble } from '../../client/index.ts';
+import { isRemoteTopic, podPlaceOf, remoteTopicOf } from '../../contract/rbac.ts';
 import { TROUBLE_PARAMETERS } from '../../contract/trouble.ts';
 import { messageOf } from '../../errors.ts';
 import { deadlineSignal } from '../../lib/deadline.ts';
 import { selects } from '../../security/index.ts';
 import type { Names, Row } from './alert.ts';
+import { type Selection, termOf } from './selection.ts';
 
 export interface List {
   /** The ongoing problems, the worst first. */
@@ -18,12 +20,6 @@ export interface List {
   readonly description: string;
 }
 
-export interface Selection {
-  readonly query: string;
-  readonly topics: readonly string[];
-  readonly timeoutMs: number;
-}
-
 /** The share of the timeout for the search itself. The rest is for finding the leader. */
 const SEARCH_SHARE = 0.8;
 /** A query has up to 4,096 characters and 128 terms. Each workload takes four terms, and the selection gets the rest. */
@@ -31,7 +27,20 @@ const RECHECK_MAX = { workloads: 20, characters: 4000 } as const;
 /** The trouble list names lines by the first of these fields that they have. */
 const NAME_FIELDS = ['workload', 'pod', 'service'];
 
-const termOf = (field: string, value: string): string => `${field}:="${value.replace(/["\\]/g, '\\$&')}"`;
+/** The remote cluster whose lines a topic holds. */
+export const remoteClusterOf = (topic = ''): string | undefined =>
+  isRemoteTopic(topic) ? podPlaceOf(topic)?.shared.slice(remoteTopicOf('').length) : undefined;
+
+/** A prefix leaves out the topics that the token cannot read, so a lost permission would look like the end of every problem. */
+export async function requireReadable(
+  client: LogClient,
+  topics: readonly string[],
+  signal: AbortSignal,
+): Promise<void> {
+  const readable = await client.topics({ signal });
+  if (!readable.some(({ name }) => selects(topics, name)))
+    throw new Error(`no topic that the token can read matches ${topics.join(', ')}`);
+}
 
 function selectorOf({ namespace, workload }: Names): string {
   const place = namespace === undefined ? 'NOT namespace:*' : termOf('namespace', namespace);
@@ -42,28 +51,25 @@ function selectorOf({ namespace, workload }: Names): string {
 export class Lists {
   readonly #client: LogClient;
   readonly #selection: Selection;
+  readonly #timeoutMs: number;
   readonly #stop: AbortSignal;
 
-  constructor(client: LogClient, selection: Selection, stop: AbortSignal) {
+  constructor(client: LogClient, selection: Selection, timeoutMs: number, stop: AbortSignal) {
     this.#client = client;
     this.#selection = selection;
+    this.#timeoutMs = timeoutMs;
     this.#stop = stop;
   }
 
   #deadline(): AbortSignal {
-    return AbortSignal.any([this.#stop, deadlineSignal(this.#selection.timeoutMs)]);
+    return AbortSignal.any([this.#stop, deadlineSignal(this.#timeoutMs)]);
   }
 
   /** The list of all selected workloads. */
   async all(): Promise<List> {
     const { query, topics } = this.#selection;
     const found = await this.#search(query);
-    // A prefix leaves out the topics that the token cannot read, so a lost permission would look like the end of every problem.
-    if (found.matches === 0) {
-      const readable = await this.#client.topics({ signal: this.#deadline() });
-      if (!readable.some(({ name }) => selects(topics, name)))
-        throw new Error(`no topic that the token can read matches ${topics.join(', ')}`);
-    }
+    if (found.matches === 0) await requireReadable(this.#client, topics, this.#deadline());
     return await this.#listOf(found, query);
   }
 
@@ -86,18 +92,22 @@ export class Lists {
       limit: TROUBLE_PARAMETERS.limit.max,
       // On a logger that is cut off from the others, all problems would seem to end.
       linearizable: true,
-      timeoutMs: SEARCH_SHARE * this.#selection.timeoutMs,
+      timeoutMs: SEARCH_SHARE * this.#timeoutMs,
       signal: this.#deadline(),
     });
   }
 
   async #listOf(found: SearchTrouble, query: string): Promise<List> {
     const { trouble, troubleCount, complete, title, checked } = found;
-    const ongoing = trouble.filter(({ ended }) => ended === undefined);
+    const ongoing = trouble
+      .filter((row) => row.ended === undefined && this.#selection.includes(row))
+      .map(
+        (row): Row => (this.#selection.mayBeMaintenance(row, Date.now()) ? { ...row, urgency: 'none' } : row),
+      );
     // Problems that have ended come last.
     const isCut = troubleCount > trouble.length && trouble.at(-1)?.ended === undefined;
     const namesClusters = [...trouble, ...found.events].some(({ cluster }) => cluster !== undefined);
-    const rows = namesClusters ? ongoing : await this.#withCluster(ongoing, query);
+    const rows = await this.#withRemote(namesClusters ? ongoing : await this.#withCluster(ongoing, query));
     const isExamined = ({ cause }: Row): boolean => complete || cause !== undefined;
     return {
       rows: rows.filter(isExamined),
@@ -106,6 +116,20 @@ export class Lists {
       isWhole: complete && !isCut,
       description: `${title}. ${checked}`,
     };
+  }
+
+  /** A cause from the state of a pod has no example, so only the names of the topics show whether its cluster is a remote one. */
+  async #withRemote(rows: readonly Row[]): Promise<Row[]> {
+    const isUnknown = ({ cause, example }: Row): boolean =>
+      cause !== undefined && example?.topic === undefined;
+    const topics = rows.some(isUnknown) ? await this.#client.topics({ signal: this.#deadline() }) : [];
+    const remotes = new Set(topics.flatMap(({ name }) => remoteClusterOf(name) ?? []));
+    return rows.map((row) => {
+      // Without its cluster, a row may be from any.
+      const suspected = [...remotes].find((one) => one === (row.cluster ?? one));
+      const remote = isUnknown(row) ? suspected : remoteClusterOf(row.example?.topic);
+      return remote === undefined ? row : { ...row, remote };
+    });
   }
 
   /** Rows name their cluster only if the list covers several. A label must not change when a second cluster begins to send lines. */

@@ -13,6 +13,11 @@ export function createSenderMetrics(build: Build) {
       'alerts_list_complete',
       '1 if the last trouble list was complete and was not cut, otherwise 0',
     ),
+    searchWorking: gauge(
+      'alerts_search_working',
+      '1 if the last result of this search for alerts was complete, otherwise 0',
+      ['search'],
+    ),
     firing: gauge('alerts_firing', 'Alerts about workloads that are firing'),
     delivering: gauge(
       'alerts_delivering',

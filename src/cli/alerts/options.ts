@@ -1,15 +1,24 @@
 // The options with which dlog trouble sends its rows to Alertmanager (docs/reference/alerts.md).
 import { type Command, Option, type OptionValues } from '@commander-js/extra-typings';
 import { InvalidArgumentError } from 'commander';
+import { CLUSTER_NAME } from '../../contract/rbac.ts';
 import { TROUBLE_KINDS, type TroubleRow } from '../../contract/trouble.ts';
 import { type HostPort, parseHostPort } from '../../lib/addresses.ts';
 import { baseUrl } from '../../lib/option-values.ts';
 import type { MatchOptions } from '../commands/matching.ts';
 import type { Given } from '../context.ts';
-import { all, listOf } from '../option-values.ts';
+import { all, listOf, utf8 } from '../option-values.ts';
+import type { Search } from './alert.ts';
 
 export const ALERTS_PER_SEVERITY = 500;
 const ALERTMANAGERS_MAX = 16;
+const SEARCHES_MAX = 20;
+/** The loggers take 4,096, and the sender adds terms. */
+const QUERY_CHARS_MAX = 2000;
+/** Excluded namespaces become one regular expression, whose size the loggers limit. */
+const EXCLUDED_CHARS_MAX = 1000;
+/** The sender sets these itself. */
+const OWN_HEADERS = /^(?:authorization|host|connection|transfer-encoding|content-.*)$/;
 
 function urlWithoutPassword(text: string): string {
   const url = new URL(baseUrl(text));
@@ -36,6 +45,51 @@ function senderName(text: string): string {
   throw new InvalidArgumentError('Expected up to 400 printable ASCII characters.');
 }
 
+function exclusion(text: string): string {
+  if (/^[a-z\d*-]{1,63}(?:\/[\w.*-]{1,253})?$/.test(text)) return text;
+  throw new InvalidArgumentError(
+    'Expected a namespace, or a workload such as shop/cart. * stands for any text.',
+  );
+}
+
+function remoteCluster(text: string): string {
+  if (text === '*' || CLUSTER_NAME.test(text)) return text;
+  throw new InvalidArgumentError('Expected the name of a remote cluster, or *.');
+}
+
+function statefulSet(text: string): string {
+  if (/^[a-z\d-]{1,63}\/[a-z\d.-]{1,253}$/.test(text)) return text;
+  throw new InvalidArgumentError('Expected a namespace and a name, such as logs/distributed-logger.');
+}
+
+function header(text: string): [name: string, value: string] {
+  const [, name = '', value] = /^([\w-]{1,100}): *([\x20-\x7e]{1,1000})$/.exec(text) ?? [];
+  if (value === undefined) throw new InvalidArgumentError("Expected a header such as 'X-Scope-OrgID: shop'.");
+  if (OWN_HEADERS.test(name.toLowerCase()))
+    throw new InvalidArgumentError('The sender sets this header itself. It reads credentials from files.');
+  return [name.toLowerCase(), value];
+}
+
+const SEARCH_SETTINGS: Readonly<Record<string, RegExp>> = {
+  name: /^[A-Za-z][\w-]{0,62}$/,
+  atLeast: /^[1-9]\d{0,8}$/,
+  severity: /^[A-Za-z][\w-]{0,62}$/,
+};
+
+/** The query comes last, and takes the rest of the text. Only the loggers can tell whether it is valid. */
+function search(text: string): Search {
+  const [, head = '', query = ''] = /^(.*?),query=(.*)$/s.exec(utf8(text)) ?? [];
+  const pairs = head.split(',').map((pair) => pair.split('='));
+  const { name, atLeast = '1', severity = 'warning' }: Record<string, string> = Object.fromEntries(pairs);
+  const isValid = ([key = '', value = '', ...rest]: string[]): boolean =>
+    Object.hasOwn(SEARCH_SETTINGS, key) && SEARCH_SETTINGS[key]?.test(value) === true && rest.length === 0;
+  if (name === undefined || !pairs.every(isValid) || query.trim() === '')
+    throw new InvalidArgumentError('Expected name=NAME[,atLeast=COUNT][,severity=SEVERITY],query=QUERY.');
+  if (query.length > QUERY_CHARS_MAX)
+    throw new InvalidArgumentError(`Expected a query of up to ${QUERY_CHARS_MAX} characters.`);
+  return { name, query: query.trim(), atLeast: Number(atLeast), severity };
+}
+
 export const withAlertOptions = <Values extends unknown[], Options extends OptionValues>(
   command: Command<Values, Options>,
 ) =>
@@ -53,7 +107,31 @@ export const withAlertOptions = <Values extends unknown[], Options extends Optio
       `alert only on this kind of problem: ${TROUBLE_KINDS.join(', ')}; repeatable (default: all kinds)`,
       listOf(kind),
     )
+    .option(
+      '--exclude <namespace[/workload]>',
+      'send no alerts about this namespace or workload; * stands for any text; repeatable',
+      listOf(exclusion),
+    )
+    .option(
+      '--search <settings>',
+      `also alert on each workload whose lines match a query often enough within five minutes, as in 'name=PaymentDeclined,atLeast=5,severity=critical,query="card declined"'; the query comes last; repeatable (default: atLeast=1,severity=warning)`,
+      all(search),
+    )
+    .option(
+      '--distinct-names',
+      'name the alerts by their kind and severity (default: all are WorkloadInTrouble)',
+    )
     .option('--omit-cause', 'leave the cause, which is log text, out of the alerts')
+    .option(
+      '--remote-cause <cluster>',
+      'include the cause in alerts about this remote cluster, or * for all; repeatable',
+      listOf(remoteCluster),
+    )
+    .option(
+      '--loggers <namespace/name>',
+      'the StatefulSet of the loggers; node maintenance then raises no alert about the pods of its release',
+      statefulSet,
+    )
     .option(
       '--external-url <url>',
       'address of the web UI for the links in alerts (default: links that you open with dlog page)',
@@ -69,6 +147,11 @@ export const withAlertOptions = <Values extends unknown[], Options extends Optio
       'serve /metrics, /livez and /readyz at this address; :port means all addresses',
       listenAddress,
     )
+    .option(
+      '--alertmanager-header <header>',
+      "additional request header for Alertmanager, such as 'X-Scope-OrgID: shop'; repeatable",
+      all(header),
+    )
     .option('--alertmanager-ca-file <file>', 'PEM file with the CA certificates to trust for Alertmanager')
     .addOption(
       new Option('--alertmanager-token-file <file>', 'file with a bearer token for Alertmanager').conflicts([
@@ -82,7 +165,8 @@ export const withAlertOptions = <Values extends unknown[], Options extends Optio
 export type AlertOptions = MatchOptions &
   ReturnType<ReturnType<typeof withAlertOptions<[], { limit?: number }>>['opts']>;
 
-const DEPENDENT = /^(?:kind|omitCause|externalUrl|sender|metricsAddress|alertmanager\w+)$/;
+const DEPENDENT =
+  /^(?:kind|exclude|search|distinctNames|omitCause|remoteCause|loggers|externalUrl|sender|metricsAddress|alertmanager\w+)$/;
 
 export function checkAlertOptions({ options }: Given<AlertOptions>): string | null {
   const { alertmanager, alertmanagerUsernameFile, alertmanagerPasswordFile } = options;
@@ -92,6 +176,11 @@ export function checkAlertOptions({ options }: Given<AlertOptions>): string | nu
     return flag === undefined ? null : `--${flag} needs --alertmanager`;
   }
   if (alertmanager.length > ALERTMANAGERS_MAX) return `--alertmanager takes up to ${ALERTMANAGERS_MAX} URLs`;
+  const names = (options.search ?? []).map(({ name }) => name);
+  if (names.length > SEARCHES_MAX) return `--search takes up to ${SEARCHES_MAX} searches`;
+  if (new Set(names).size < names.length) return 'each --search needs its own name';
+  if ((options.exclude ?? []).filter((one) => !one.includes('/')).join().length > EXCLUDED_CHARS_MAX)
+    return `the namespaces of --exclude may have up to ${EXCLUDED_CHARS_MAX} characters together; use * in them`;
   if ((alertmanagerUsernameFile === undefined) !== (alertmanagerPasswordFile === undefined))
     return 'basic authentication needs both --alertmanager-username-file and --alertmanager-password-file';
   return null;

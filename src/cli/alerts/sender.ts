@@ -1,4 +1,4 @@
-// One round of the alert sender: fetches the trouble list, updates the ledger, and starts the deliveries.
+// One round of the alert sender: fetches the trouble list, starts the users' searches, updates the ledgers, and starts the deliveries.
 import { ClientError } from '../../client/index.ts';
 import { messageOf } from '../../errors.ts';
 import { bit } from '../../lib/metrics.ts';
@@ -7,10 +7,14 @@ import { Delivery } from './delivery.ts';
 import type { Journal } from './journal.ts';
 import { Ledger, type Policy } from './ledger.ts';
 import type { Lists } from './lists.ts';
+import type { Matches } from './matches.ts';
 import type { SenderMetrics } from './metrics.ts';
+import { SearchAlerts } from './search-alerts.ts';
+import { Searches } from './searches.ts';
 
 export interface SenderParts {
   readonly lists: Lists;
+  readonly searches?: readonly Matches[];
   readonly alertmanagers: readonly Alertmanager[];
   readonly policy: Policy;
   readonly journal: Journal;
@@ -20,24 +24,42 @@ export interface SenderParts {
 export class Sender {
   readonly #parts: SenderParts;
   readonly #ledger: Ledger;
+  readonly #searchAlerts: SearchAlerts;
+  readonly #searches: Searches;
   readonly #deliveries: readonly Delivery[];
   #adoption: Promise<void> | null = null;
 
   constructor(parts: SenderParts) {
-    const { alertmanagers, policy, journal, metrics } = parts;
+    const { alertmanagers, searches = [], policy, journal, metrics } = parts;
     this.#parts = parts;
     this.#ledger = new Ledger(policy);
-    this.#deliveries = alertmanagers.map((one) => new Delivery(one, this.#ledger, journal, metrics));
+    this.#searchAlerts = new SearchAlerts(
+      searches.map(({ search }) => search),
+      policy,
+    );
+    this.#searches = new Searches(searches, this.#searchAlerts, journal, metrics);
+    const ledgers = [this.#ledger, this.#searchAlerts];
+    this.#deliveries = alertmanagers.map((one) => new Delivery(one, ledgers, journal, metrics));
   }
 
-  /** Resolves after the search, with one promise for each delivery. Rejects only if the user's query is invalid. */
+  /** Resolves after the trouble list, with promises for the deliveries. Rejects only if the selection is an invalid query. */
   async round(): Promise<Promise<void>[]> {
     // Earlier alerts keep their labels and their places. One replica is enough to learn them, and the deliveries report failures.
     this.#adoption ??= Promise.any(this.#deliveries.map((delivery) => delivery.adopt())).catch(() => {});
     await this.#adoption;
-    await this.#search();
-    this.#parts.metrics.firing.set(this.#ledger.size);
-    return this.#deliveries.map((delivery) => delivery.send());
+    const listed = this.#search();
+    const searched = this.#searches.start().map(async (queue) => {
+      await queue;
+      this.#count();
+      await Promise.all(this.#deliveries.map((delivery) => delivery.sendAgain()));
+    });
+    await listed;
+    this.#count();
+    return [...this.#deliveries.map((delivery) => delivery.send()), ...searched];
+  }
+
+  #count(): void {
+    this.#parts.metrics.firing.set(this.#ledger.size + this.#searchAlerts.size);
   }
 
   async #search(): Promise<void> {
@@ -45,12 +67,14 @@ export class Sender {
     try {
       const list = await lists.all();
       this.#ledger.update(list, Date.now());
+      this.#searches.loggersWork = true;
       metrics.searching.set(1);
       metrics.whole.set(bit(list.isWhole));
       journal.note('search', `Checking the trouble list${list.isWhole ? '' : ', which is incomplete'}`);
     } catch (error) {
       if (error instanceof ClientError && error.code === 'invalid-query') throw error;
       this.#ledger.hold();
+      this.#searches.loggersWork = false;
       metrics.searching.set(0);
       metrics.searchFailures.inc();
       journal.note('search', `Cannot search, so all alerts stay as they are: ${messageOf(error)}`);

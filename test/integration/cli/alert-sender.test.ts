@@ -1,39 +1,20 @@
 // The alert sender against a logger's API, and against servers that behave as a proxy in front of Alertmanager may.
 import assert from 'node:assert/strict';
-import { once } from 'node:events';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { createServer } from 'node:http';
-import { createServer as createTlsServer } from 'node:https';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { json } from 'node:stream/consumers';
 import { test } from 'node:test';
 import { Journal } from '../../../src/cli/alerts/journal.ts';
 import { ROUNDS } from '../../../src/cli/alerts/ledger.ts';
 import { parseArguments } from '../../../src/cli/arguments.ts';
 import { readRemoteTokens, readTokens } from '../../../src/security/index.ts';
-import { startSender, startStore } from '../../support/alert-sender.ts';
+import { startReceiver, startSender, startStore } from '../../support/alert-sender.ts';
 import { Authority } from '../../support/authority.ts';
 import { PodStory } from '../../support/pod-story.ts';
 import { app, END_MS, HOUR, rowsOf } from '../../support/trouble.ts';
 
 const crashed = (name: string, options = {}) =>
-  new PodStory(name, Date.now(), options).writes(31, 'panic: no rates').exits(30, 1);
-
-/** Records the posts. `answer` gives the status, or null to leave the request open. A read gets `active`. */
-async function startReceiver(t, answer = (_request) => 200, tls = null, active = []) {
-  const posts = [];
-  const listener = async (request, response) => {
-    if (request.method === 'POST') posts.push({ headers: request.headers, alerts: await json(request) });
-    const status = answer(request);
-    if (status !== null)
-      response.writeHead(status).end(JSON.stringify(request.method === 'GET' ? active : []));
-  };
-  const server = tls ? createTlsServer(tls, listener) : createServer(listener);
-  await once(server.listen(0, '127.0.0.1'), 'listening');
-  t.after(() => server.close().closeAllConnections());
-  return { posts, flag: `--alertmanager=${tls ? 'https' : 'http'}://127.0.0.1:${server.address().port}` };
-}
+  new PodStory(name, Date.now(), options).exits(70, 1).writes(31, 'panic: no rates').exits(30, 1);
 
 async function filesOf(t) {
   const directory = await mkdtemp(join(tmpdir(), 'distributed-logger-sender-'));
@@ -99,10 +80,33 @@ test('many alerts are sent in small requests, and only for the selected namespac
   );
 });
 
+test('excluded namespaces and workloads get no alert, and the loggers none for node maintenance', async (t) => {
+  const { url, store } = await startStore(t);
+  const complaining = (name: string, namespace: string, seconds: number) =>
+    new PodStory(name, Date.now(), { namespace }).every(10, seconds, 0, 'ERROR panic: cannot reach a member');
+  await store([
+    ...['ci-7', 'ci', 'shop', 'bank'].flatMap((namespace) =>
+      ['load-test', 'cart'].map((name) => crashed(name, { namespace })),
+    ),
+    complaining('dlog-consul', 'logs', 600),
+    complaining('dlog', 'logs', 1200),
+    complaining('dlog-consul', 'bank', 600),
+    crashed('dlog-events', { namespace: 'logs' }),
+  ]);
+  const { flag, posts } = await startReceiver(t);
+  const selection = ['--exclude=ci-*,shop/load-*', '--exclude=*/cart', '--loggers=logs/dlog', '--timeout=2m'];
+  await (await startSender(t, ['--url', url, flag, '--search=name=A,query=rates', ...selection])).rounds();
+  const { search, ...others } = Object.groupBy(posts.at(-1).alerts, ({ labels }) => labels.kind);
+  const namesOf = (alerts) => alerts.map(({ labels }) => `${labels.namespace}/${labels.workload}`).sort();
+  assert.deepEqual(namesOf(others.crash), ['bank/load-test', 'ci/load-test', 'logs/dlog-events']);
+  assert.deepEqual(namesOf(search), namesOf(others.crash));
+  assert.deepEqual(namesOf(others.errors), ['bank/dlog-consul', 'logs/dlog']);
+});
+
 test('a row of only pod states has the label of its cluster', async (t) => {
   const { url, store } = await startStore(t);
   const story = (name: string) => new PodStory(name, Date.now());
-  await store([story('cart').is(5, 'unscheduled'), story('web').writes(9, 'hello')]);
+  await store([story('cart').is(5, 'unscheduled', undefined, 400), story('web').writes(9, 'hello')]);
   const { flag, posts } = await startReceiver(t);
   await (await startSender(t, ['--url', url, flag])).rounds();
   assert.deepEqual(
@@ -121,6 +125,7 @@ test('TLS and credentials come from files, which may be replaced', async (t) => 
   assert.match(untrusting.printed.at(-1), /^Cannot deliver .*certificate/);
 
   const args = ['--url', url, flag, '--alertmanager-ca-file', await put('ca', authority.ca)];
+  args.push('--alertmanager-header', 'X-Scope-OrgID: shop');
   const bearer = await startSender(t, [...args, '--alertmanager-token-file', await put('token', 'first\n')]);
   for (const next of ['second', '', 'third']) {
     await bearer.rounds();
@@ -139,6 +144,7 @@ test('TLS and credentials come from files, which may be replaced', async (t) => 
       `Basic ${Buffer.from('ada:a b:ü').toString('base64')}`,
     ],
   );
+  assert.ok(posts.every(({ headers }) => headers['x-scope-orgid'] === 'shop'));
   await assert.rejects(startSender(t, [...args, '--alertmanager-password-file', await put('password', '')]), {
     code: 'file-error',
   });
@@ -250,6 +256,23 @@ test('wrong options are usage errors', () => {
     [[to, '--alertmanager-username-file=a'], /needs both/],
     [[to, '--alertmanager-token-file=a', '--alertmanager-password-file=b'], /cannot be used with/],
     [Array(17).fill(to), /up to 16/],
+    [['--search=name=A,query=a'], /^--search needs --alertmanager$/],
+    ...[
+      'a',
+      'query=a',
+      'name=A',
+      'name=A,query= ',
+      'name=A b,query=a',
+      'name=A,atLeast=0,query=a',
+      'name=A,constructor=1,query=a',
+    ].map((text) => [[to, `--search=${text}`], /Expected name=NAME/]),
+    [[to, `--search=name=A,query=${'a'.repeat(2001)}`], /up to 2000 characters/],
+    [[to, '--search=name=A,query=a', '--search=name=A,query=b'], /its own name/],
+    [[to, ...Array.from({ length: 21 }, (_, at) => `--search=name=A${at},query=a`)], /up to 20/],
+    [[to, '--exclude=a/b/c'], /Expected a namespace/],
+    [[to, `--exclude=${Array(200).fill('abcde')}`], /up to 1000 characters/],
+    [[to, '--alertmanager-header=X-A: b\r\nX-B: c'], /Expected a header/],
+    [[to, '--alertmanager-header=Content-Length: 1'], /sets this header itself/],
   ])
     assert.throws(() => parseArguments(['trouble', ...args], {}), { code: 'usage', message });
 });
@@ -285,7 +308,31 @@ test('remote clusters get their own alerts, and a late crash that is over gets n
   await rounds();
   assert.deepEqual(firing(), ['east/db', 'prod/db', 'staging/db']);
 
-  const late = new PodStory('rates', Date.now()).writes(481, 'panic: no rates').exits(480, 1);
+  await t.test('their log text is sent only if that is allowed', async () => {
+    const waiting = () =>
+      new PodStory('web', Date.now()).is(5, 'waiting', 'The image secret-plan is missing');
+    for (const name of ['local', 'prod', 'staging']) await storeIn(name, waiting());
+    for (const [flags, expected] of [
+      [[], 'east'],
+      [['--remote-cause=prod'], 'east prod'],
+      [['--remote-cause=*'], 'east prod staging'],
+      [['--remote-cause=*', '--omit-cause'], ''],
+    ]) {
+      const own = await startReceiver(t);
+      const args = ['--url', url, '--token', tokenOf('alerts'), '--search=name=Panic,query=panic', ...flags];
+      await (await startSender(t, [...args, own.flag])).rounds();
+      const byKind = Object.groupBy(own.posts.at(-1).alerts, ({ labels }) => labels.kind);
+      for (const kind of ['crash', 'kubernetes', 'search']) {
+        const withCause = byKind[kind].filter(({ annotations }) => 'cause' in annotations);
+        const clusters = withCause.map(({ labels }) => labels.cluster).sort();
+        assert.deepEqual([byKind[kind].length, clusters.join(' ')], [3, expected], `${kind} ${flags}`);
+      }
+    }
+    for (const name of ['local', 'prod', 'staging'])
+      await storeIn(name, new PodStory('web', Date.now()).is(1, 'deleted'));
+  });
+
+  const late = new PodStory('rates', Date.now()).exits(520, 1).writes(481, 'panic: no rates').exits(480, 1);
   await storeIn('prod', late);
   await rounds();
   await storeIn('prod', late.stops(400));

@@ -21,6 +21,16 @@ labels:
 {{- if and $alerts.bearerTokenSecret.name $alerts.basicAuthSecret.name -}}
 {{- fail "alerts.bearerTokenSecret and alerts.basicAuthSecret cannot be used together" -}}
 {{- end -}}
+{{- $names := list -}}
+{{- range $alerts.searches -}}
+{{- if has .name $names }}{{ fail (printf "alerts.searches has two searches with the name %s" .name) }}{{ end -}}
+{{- $names = append $names .name -}}
+{{- end -}}
+{{- range $name, $_ := $alerts.headers -}}
+{{- if regexMatch "^(authorization|host|connection|transfer-encoding|content-.*)$" (lower $name) -}}
+{{- fail (printf "alerts.headers must not have %s, which the sender sets itself. For credentials, use alerts.bearerTokenSecret or alerts.basicAuthSecret" $name) -}}
+{{- end -}}
+{{- end -}}
 {{- end -}}
 
 {{/* Takes the paths of a route. Gives those that may lead to the web UI, as JSON. A route may expose only a part of the API, such as /v1/logs. */}}
@@ -89,6 +99,20 @@ labels:
 {{- else }}
 --all-namespaces
 {{- end }}
+{{- range $alerts.exclude }}
+--exclude={{ . }}
+{{- end }}
+--loggers={{ .Release.Namespace }}/{{ include "distributed-logger.fullname" . }}
+{{- /* Kubernetes would expand $(NAME) in an argument, and reduces $$ to $. */}}
+{{- range $alerts.searches }}
+--search=name={{ .name }},atLeast={{ .atLeast | default 1 | int }},severity={{ .severity | default "warning" }},query={{ trim .query | replace "\n" " " | replace "$" "$$" }}
+{{- end }}
+{{- if $alerts.distinctNames }}
+--distinct-names
+{{- end }}
+{{- range include "distributed-logger.sameNamespaces" . | splitList "," | concat ($alerts.remoteCauses | default list) | compact | uniq }}
+--remote-cause={{ . }}
+{{- end }}
 {{- range $alerts.kinds }}
 --kind={{ . }}
 {{- end }}
@@ -102,6 +126,9 @@ labels:
 --metrics-address=:8081
 {{- range $alerts.alertmanagers }}
 --alertmanager={{ . }}
+{{- end }}
+{{- range $name, $value := $alerts.headers }}
+--alertmanager-header={{ $name }}: {{ kindIs "string" $value | ternary $value (int64 $value) | toString | replace "$" "$$" }}
 {{- end }}
 {{- if $alerts.caSecret.name }}
 --alertmanager-ca-file=/secrets/alertmanager-ca/{{ $alerts.caSecret.key }}

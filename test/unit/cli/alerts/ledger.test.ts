@@ -243,6 +243,38 @@ test('an alert that may be over is not sent, and its end is one that every Alert
   assert.deepEqual(ledger.outgoing(NOW_MS).resolved, []);
 });
 
+test('a problem that is not urgent starts no alert, and keeps none alive for good', () => {
+  const { rounds } = setUp();
+  assert.deepEqual(rounds(3, [row('cart', 'kubernetes', { urgency: 'none' })]), []);
+  assert.deepEqual(rounds(1, [row('cart', 'kubernetes', { urgency: 'critical' })]), ['+cart kubernetes']);
+  assert.deepEqual(rounds(ROUNDS.fading - 1, [row('cart', 'crash', { urgency: 'none' })]), []);
+  assert.deepEqual(rounds(1, [row('cart', 'crash', { urgency: 'none' })]), ['-cart kubernetes']);
+});
+
+test('a CronJob that keeps failing gets a critical alert beside its warning, with another distinct name', () => {
+  const { ledger, rounds } = setUp({ hasDistinctNames: true });
+  rounds(1, [row('sync', 'crash', { urgency: 'warning' })]);
+  rounds(2 * ROUNDS.fading, [row('sync', 'crash', { urgency: 'critical' })]);
+  assert.deepEqual(
+    ledger.outgoing(NOW_MS).firing.map(({ labels }) => `${labels.alertname} ${labels.severity}`),
+    ['WorkloadFailed warning', 'WorkloadCrashing critical'],
+  );
+});
+
+test('an alert starts when it is raised, however old its problem is', () => {
+  assert.equal(Date.parse(leftBehind([row('cart', 'crash', OLD)])[0].startsAt), NOW_MS);
+});
+
+test('an adopted alert loses a cause that may be from a remote cluster', () => {
+  const { ledger, rounds } = setUp({ remoteCauses: ['twin'] });
+  ledger.adopt(leftBehind(['prod', 'twin'].map((cluster) => row('cart', 'crash', { cluster }))));
+  rounds(1, null);
+  assert.deepEqual(
+    ledger.outgoing(NOW_MS).firing.map(({ annotations }) => annotations.cause),
+    [undefined, 'no rates'],
+  );
+});
+
 test('labels are well formed, and a cause is bounded', () => {
   const [{ labels, annotations }] = leftBehind([row('a\ud800', 'crash', { cause: 'x'.repeat(5000) })]);
   assert.deepEqual([labels.workload, annotations.cause.length], ['a\ufffd', 1000]);
@@ -265,6 +297,10 @@ test('the summary is one sentence', () => {
   assert.equal(
     summaryOf('crash', { problem: '1× ran out of memory', cluster: 'west' }),
     'west/shop/cart ran out of memory once since 12:49 UTC',
+  );
+  assert.equal(
+    summaryOf('crash', { problem: '5× crashed, the last time with code 1' }),
+    'shop/cart crashed 5 times, the last time with code 1, since 12:49 UTC',
   );
   assert.equal(
     summaryOf('kubernetes', { problem: 'cannot start', since: NOW_MS - 86_400_000, orEarlier: true }),

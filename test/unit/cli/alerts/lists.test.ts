@@ -3,10 +3,18 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { test } from 'node:test';
 import { Lists } from '../../../../src/cli/alerts/lists.ts';
+import { Selection } from '../../../../src/cli/alerts/selection.ts';
 import { parseQuery } from '../../../../src/search/query/syntax.ts';
 
 const row = (workload: string, more = {}) => ({
-  ...{ namespace: 'shop', workload, kind: 'crash', cause: 'no rates', query: `workload:=${workload}` },
+  ...{
+    namespace: 'shop',
+    workload,
+    kind: 'crash',
+    problem: '',
+    cause: 'no rates',
+    query: `workload:=${workload}`,
+  },
   ...more,
 });
 const namesOf = (rows) => rows.map(({ cluster, workload }) => `${cluster}/${workload}`);
@@ -26,8 +34,8 @@ function setUp(trouble, found = {}, client = {}) {
     },
     ...client,
   };
-  const selection = { query: 'namespace:=shop', topics: ['pods*'], timeoutMs: 20 };
-  return { lists: new Lists(standIn, selection, new AbortController().signal), asked };
+  const selection = new Selection({ query: 'namespace:=shop', topics: ['pods*'] });
+  return { lists: new Lists(standIn, selection, 20, new AbortController().signal), asked };
 }
 
 test('a list is whole only if it is complete and has room for all ongoing problems', async () => {
