@@ -394,7 +394,7 @@ alerts:
   alertmanagers: []
   # Alert only on workloads in these namespaces. Empty: all namespaces.
   namespaces: []
-  # Send no alerts about these namespaces, such as ci-*, or workloads, such as shop/load-test. * stands for any text.
+  # Send no alerts about these namespaces, such as `ci-*`, or workloads, such as shop/load-test. An asterisk stands for any text.
   exclude: []
   # Alert only on these kinds of problems: crash, kubernetes, requests, errors, silence. Empty: all kinds.
   kinds: []
