@@ -107,8 +107,9 @@ function running(finds, requireReadable = async () => {}) {
 }
 
 test('costly searches get an alert, run one at a time, and delay no other', async (t) => {
-  let isHanging = false;
-  const costly = t.mock.fn(() => (isHanging ? new Promise(() => {}) : { matches: [], gap: 'slow' }));
+  const slow = { matches: [], gap: 'slow' };
+  let result = slow;
+  const costly = t.mock.fn(() => result);
   const cheap = t.mock.fn(() => ({ matches: [], gap: null }));
   const names = ['A', 'B', 'C', 'D', 'E'];
   const { rounds } = running({ ...Object.fromEntries(names.map((name) => [name, costly])), Cheap: cheap });
@@ -117,9 +118,13 @@ test('costly searches get an alert, run one at a time, and delay no other', asyn
     await rounds(1),
     names.map((name) => `AlertSearchFailing ${name}`),
   );
-  isHanging = true;
+  const hanging = Promise.withResolvers();
+  result = hanging.promise;
   await rounds(5);
   assert.deepEqual([costly.mock.callCount(), cheap.mock.callCount()], [4 * names.length + 1, 9]);
+  hanging.resolve(slow);
+  await turn();
+  assert.equal(costly.mock.callCount(), 5 * names.length);
 });
 
 test('an outage of the loggers is not blamed on a search', async () => {
