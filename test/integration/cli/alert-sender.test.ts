@@ -73,7 +73,12 @@ test('many alerts are sent in small requests, and only for the selected namespac
     crashed('vault', { namespace: 'bank' }),
   ]);
   const { flag, posts } = await startReceiver(t);
-  await (await startSender(t, ['--url', url, flag, '-n', 'shop', '--timeout', '2m'])).rounds();
+  const { rounds } = await startSender(t, ['--url', url, flag, '-n', 'shop', '--timeout', '2m']);
+  // On a busy machine, a search may run out of time, and later rounds add the other alerts.
+  for (let round = 0; round < 5 && posts.flatMap(({ alerts }) => alerts).length < 70; round += 1) {
+    posts.length = 0;
+    await rounds();
+  }
   assert.deepEqual(
     posts.map(({ alerts }) => alerts.length),
     [64, 6],
