@@ -1,11 +1,12 @@
 // The parsers of the routes for shippers. Lines are never refused for their content. OTLP is refused as malformed, or becomes JSON.
 import assert from 'node:assert/strict';
 import * as fc from 'fast-check';
-import { JSON_ENCODING, PROTOBUF_ENCODING } from '../../../src/api/ingest/otlp/index.ts';
+import { JSON_ENCODING, PROTOBUF_ENCODING, readNodes } from '../../../src/api/ingest/otlp/index.ts';
 import { HEADER_SIZE_BYTES } from '../../../src/batch/index.ts';
 import { LineReader } from '../../../src/batch/lines.ts';
 import { LoggerError } from '../../../src/errors.ts';
 import { binaryKindOf } from '../../../src/lib/text-input.ts';
+import { atOnce } from '../../../src/lib/turns.ts';
 import { timeTextOf } from '../../../src/search/fields/origin.ts';
 import { field, jsonRequest, linesIn, logsIn, otlpBatches, protobufRequest } from '../../support/ingest.ts';
 import { byteDamage, damageBytes, damageJson, jsonDamage } from '../mutate.ts';
@@ -103,8 +104,9 @@ export const otlp = target({
         ? (JSON.stringify(damageJson(REQUEST, changes)) ?? '')
         : damageBytes(good, damages);
     try {
-      for (const value of logsIn(kind === 'protobuf' ? PROTOBUF_ENCODING : JSON_ENCODING, body).values)
-        JSON.parse(value.toString());
+      const encoding = kind === 'protobuf' ? PROTOBUF_ENCODING : JSON_ENCODING;
+      atOnce(readNodes(encoding, Buffer.from(body), 1024 * 1024));
+      for (const value of logsIn(encoding, body).values) JSON.parse(value.toString());
     } catch (error) {
       if (!(error instanceof LoggerError) || error.code !== 'invalid-request') throw error;
     }
