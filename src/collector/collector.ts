@@ -9,13 +9,13 @@ import { Container, type Position } from './container.ts';
 import { type Files, KUBELET_NAME } from './files.ts';
 import type { PodAttributes, Pods } from './pods.ts';
 import type { Positions, Queue } from './queue.ts';
-import { addressOf, isOwn, namesOf, type Rules, Source } from './source.ts';
+import { addressOf, isOwn, namesOf, type Policy, Source } from './source.ts';
 import { withReader } from './switch/copies.ts';
 
 /** Only `cause` differs between repeats of a problem. */
 export type Warn = (text: string, cause: unknown) => void;
 
-export interface CollectorParts extends Rules {
+export interface CollectorParts extends Policy {
   readonly files: Files;
   readonly queue: Queue;
   /** Null outside Kubernetes. */

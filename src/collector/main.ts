@@ -20,7 +20,7 @@ import { Driver } from './driver.ts';
 import { NodeFiles } from './node-files.ts';
 import { Pods } from './pods.ts';
 import { Queue } from './queue.ts';
-import type { Rules } from './source.ts';
+import type { Policy } from './source.ts';
 import { storeIn } from './store.ts';
 import { importState } from './switch/import.ts';
 
@@ -46,7 +46,7 @@ async function start(environment: NodeJS.ProcessEnv): Promise<Running> {
   });
   const sender = new Sender({ settings, headers: { 'dlog-node': nodeName }, warnings, metrics });
   const pods = isInKubernetes(environment) ? watchPods(nodeName) : null;
-  const rules: Rules = {
+  const policy: Policy = {
     settings,
     nodeName,
     podName,
@@ -62,10 +62,10 @@ async function start(environment: NodeJS.ProcessEnv): Promise<Running> {
     warn('the queue in collector.hostPath is damaged', problem);
   };
   const files = new NodeFiles();
-  const prepare = (queue: Queue): Promise<void> => importState({ ...rules, files, queue, log: out });
+  const prepare = (queue: Queue): Promise<void> => importState({ ...policy, files, queue, log: out });
   void openQueue(join(settings.stateDirectory, nodeName, 'builtin'), onDamage, prepare).then((queue) => {
     const isDown = (topic: string): boolean => sender.isDown(topic);
-    const parts = { ...rules, files, queue, pods, isDown, dateMs: Date.now, warn };
+    const parts = { ...policy, files, queue, pods, isDown, dateMs: Date.now, warn };
     driver = new Driver({
       settings,
       collector: new Collector(parts, performance.now()),
@@ -114,7 +114,7 @@ function watchPods(nodeName: string): Pods {
   return pods;
 }
 
-async function matcherOf(sources: readonly string[]): Promise<Rules['isExcluded']> {
+async function matcherOf(sources: readonly string[]): Promise<Policy['isExcluded']> {
   if (sources.length === 0) return () => false;
   const { Expression } = await import('../search/expression.ts');
   const expressions = sources.map((source) => new Expression(source));

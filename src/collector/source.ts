@@ -27,7 +27,7 @@ export function namesOf(key: string): Names | null {
   return { directory, namespace, pod, uid, container, restarts };
 }
 
-export interface Rules {
+export interface Policy {
   readonly settings: Settings;
   /** Those of the collector itself. */
   readonly nodeName: string;
@@ -53,17 +53,17 @@ const PRINTED_RECORD =
 /** A logger stores such a line itself. */
 const STORED_AUDIT = /^\{"level":30,"time":\d+,"id":"[^"]*","event":"audit",.*,"storedIn":"/s;
 
-export const isOwn = ({ namespace, pod, container }: Names, { settings, podName }: Rules): boolean =>
+export const isOwn = ({ namespace, pod, container }: Names, { settings, podName }: Policy): boolean =>
   container === 'collector' && pod === podName && namespace === settings.namespace;
 
 export const addressOf = (
   { header }: TopicSettings,
-  { settings, nodeName }: Pick<Rules, 'settings' | 'nodeName'>,
+  { settings, nodeName }: Pick<Policy, 'settings' | 'nodeName'>,
 ): Address => ({ topic: header, sender: `${settings.clusterName}/nodes/${nodeName}` });
 
 export class Source implements Listener {
   readonly names: Names;
-  readonly #rules: Rules;
+  readonly #policy: Policy;
   readonly #add: (entry: Entry) => void;
   readonly #isSelected: boolean;
   readonly #isOwnLogger: boolean;
@@ -71,10 +71,10 @@ export class Source implements Listener {
   #resource: Uint8Array = new Uint8Array();
 
   /** The collector reads its own container for the heartbeats even if that is not selected. */
-  constructor(names: Names, isSelected: boolean, rules: Rules, add: (entry: Entry) => void) {
-    const { loggers } = rules.settings;
+  constructor(names: Names, isSelected: boolean, policy: Policy, add: (entry: Entry) => void) {
+    const { loggers } = policy.settings;
     this.names = names;
-    this.#rules = rules;
+    this.#policy = policy;
     this.#add = add;
     this.#isSelected = isSelected;
     this.#isOwnLogger =
@@ -91,7 +91,7 @@ export class Source implements Listener {
   }
 
   get joins(): boolean {
-    const { multiline, multilineExcludePods } = this.#rules.settings;
+    const { multiline, multilineExcludePods } = this.#policy.settings;
     return multiline && !matchesAny(multilineExcludePods, `${this.names.namespace}/${this.names.pod}`);
   }
 
@@ -99,8 +99,8 @@ export class Source implements Listener {
     if (pod === this.#pod) return;
     this.#pod = pod;
     this.#resource = encodeResource({
-      'k8s.node.name': this.#rules.nodeName,
-      'k8s.cluster.name': this.#rules.settings.clusterName || undefined,
+      'k8s.node.name': this.#policy.nodeName,
+      'k8s.cluster.name': this.#policy.settings.clusterName || undefined,
       'k8s.namespace.name': this.names.namespace,
       'k8s.pod.name': this.names.pod,
       'k8s.pod.uid': this.names.uid,
@@ -113,7 +113,7 @@ export class Source implements Listener {
   keeps(stream: Stream, text: string): boolean {
     const { container } = this.names;
     if (container === 'collector' && HEARTBEAT.test(text)) {
-      if (isOwn(this.names, this.#rules))
+      if (isOwn(this.names, this.#policy))
         this.#add({ resource: HEARTBEAT_RESOURCE, attributes: [], seconds: 0, nanos: 0, text: '' });
       return false;
     }
@@ -128,13 +128,13 @@ export class Source implements Listener {
   }
 
   onRecord(stream: Stream, record: Line): void {
-    if (!this.isCollected || this.#rules.isExcluded(record.text)) return;
-    for (const text of piecesOf(this.#rules.mask(record.text))) this.#addText(stream, record, text);
+    if (!this.isCollected || this.#policy.isExcluded(record.text)) return;
+    for (const text of piecesOf(this.#policy.mask(record.text))) this.#addText(stream, record, text);
   }
 
   onLoss(loss: Loss, time: Time): void {
     if (!this.isCollected) return;
-    this.#rules.onLoss(this.names, loss);
+    this.#policy.onLoss(this.names, loss);
     this.#addText(STDERR, time, noticeOf(loss.message, loss.bytes));
   }
 

@@ -59,9 +59,9 @@ function markRule(source: string, replacer: Replacer): Rule {
   return rule(new RegExp(key), source, replacer);
 }
 
-function apply(rules: readonly Rule[], text: string, budget: Budget): string {
+function apply(list: readonly Rule[], text: string, budget: Budget): string {
   let result = text;
-  for (const one of rules) {
+  for (const one of list) {
     if (!one.key.test(result)) continue;
     one.pattern ??= new Pattern(one.source);
     result = one.pattern.replaceAll(result, one.replacer, budget);

@@ -17,13 +17,13 @@ import {
 import { matchesAny, type TopicSettings, topicOf } from '../../shipping/settings.ts';
 import type { Files } from '../files.ts';
 import type { Positions, Queue } from '../queue.ts';
-import { addressOf, type Rules } from '../source.ts';
+import { addressOf, type Policy } from '../source.ts';
 import { Bolt } from './bolt.ts';
 import { type Copies, copiesOf } from './copies.ts';
 import { positionAfter } from './positions.ts';
 import { type KnownFile, knownFilesIn, type QueuedRequest, type RequestId, requestsIn } from './state.ts';
 
-export interface ImportParts extends Pick<Rules, 'settings' | 'nodeName' | 'mask' | 'isExcluded'> {
+export interface ImportParts extends Pick<Policy, 'settings' | 'nodeName' | 'mask' | 'isExcluded'> {
   readonly files: Files;
   readonly queue: Queue;
   readonly log: Record<'info' | 'warn', (fields: object, text: string) => void>;
