@@ -12,3 +12,10 @@ export const distinctErrorOf = (groups) =>
   groups
     .flatMap((group) => [group, ...(group.buckets ?? [])])
     .reduce((most, { distinctError = 0 }) => Math.max(most, distinctError), 0);
+
+/**
+ * What it means that statistics are not `exact`. A group that was dropped and came back lacks its other records, which moves its share either way.
+ * @param {import('../contract/search.ts').SearchStats['groups']} groups
+ */
+export const inexactText = (groups) =>
+  `counts may be too low${groups.some(({ share }) => share !== undefined) ? ', and shares too high or too low' : ''}`;

@@ -9,7 +9,7 @@ import { STATUS_FIELDS } from './requests.js';
 import { offerSorting } from './rows.js';
 import { wholeSummaryOf } from './search.js';
 import { PERCENTILES, parametersFor, statisticIn, titleOf } from './series.js';
-import { distinctErrorOf, shareText } from './shares.js';
+import { distinctErrorOf, inexactText, shareText } from './shares.js';
 
 /** @import { SearchFields, SearchStats } from '../contract/search.ts' */
 /** @import { Loading } from './search.js' */
@@ -242,7 +242,7 @@ function noteOn(answer) {
   return [
     complete && matches === 0 && 'No record matches.',
     groupCount > groups.length && `These are the first ${groups.length} of ${count(groupCount)} groups.`,
-    !exact && 'There were too many groups, so counts may be too low.',
+    !exact && `There were too many groups, so ${inexactText(groups)}.`,
     !complete && shortfallNote(answer),
     distinctError > 0 &&
       `Numbers with ~ are estimates, within ${shareText(distinctError)} of the exact ones.`,

@@ -4,7 +4,7 @@ import type { SearchStats } from '../../client/index.ts';
 import { LEVELS, SEARCH_PARAMETERS, STATISTICS } from '../../contract/search.ts';
 import { notEmpty, wholeNumber } from '../../lib/option-values.ts';
 import { grouped } from '../../lib/text.ts';
-import { distinctErrorOf, shareText } from '../../page/shares.js';
+import { distinctErrorOf, inexactText, shareText } from '../../page/shares.js';
 import type { Given } from '../context.ts';
 import { examples, type OptionsOf, type Parent, runs } from '../definition.ts';
 import { localTime } from '../found-text.ts';
@@ -278,7 +278,7 @@ function notesOf(
     groupCount > groups.length &&
       `these are ${grouped(groups.length)} of ${grouped(groupCount)}${exact ? '' : ' or more'} groups; --limit prints more`,
     unmeasured > 0 && `${grouped(unmeasured)} of these records have no ${field} that could be measured`,
-    !exact && 'there are too many different values, so counts may be too low',
+    !exact && `there are too many different values, so ${inexactText(groups)}`,
     distinctError > 0 && `numbers with ~ are estimates, within ${shareText(distinctError)} of the exact ones`,
     percentileError > 0 &&
       `percentiles are within ${quantityText(100 * percentileError, null)} % of the exact ones`,

@@ -263,6 +263,18 @@ describe('dlog on a real log', () => {
       assert.deepEqual(notes, ['dlog: numbers with ~ are estimates, within 1.2% of the exact ones']);
     });
 
+    it('stats warns that shares may be wrong if groups were dropped', async (t) => {
+      const groups = [{ by: ['ann'], count: 3, shareCount: 3, share: 1 }];
+      t.mock.method(LogClient.prototype, 'searchStats', async () => ({
+        groups,
+        exact: false,
+        complete: true,
+      }));
+      assert.deepEqual((await dlog(['stats', '--share', 'status:500', '--by', 'user'])).notes, [
+        'dlog: there are too many different values, so counts may be too low, and shares too high or too low',
+      ]);
+    });
+
     it('numbers that cover only a part fail the command', async (t) => {
       const counts = { buckets: [], stepMs: 1, matches: 7, complete: false, searched: 10, total: 20 };
       t.mock.method(LogClient.prototype, 'searchCounts', async () => counts);
