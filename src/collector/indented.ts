@@ -30,13 +30,14 @@ const namesOf = (...levels: string[]): string =>
     .join('|');
 const QUIET = namesOf('trace', 'debug', 'info');
 const LOUD = namesOf('warn', 'error', 'fatal');
-const LEVELS = `${QUIET}|${LOUD}`;
+/** These levels also make a line an event. The other names are too common in reports for that. */
+const EVENT_LEVELS = 'DEBUG|WARNING|ERROR|CRITICAL|FATAL';
+const DATED_LEVELS = `TRACE|INFO|WARN|${EVENT_LEVELS}`;
 const TIME = raw`\[?\d{4}[-/]\d\d[-/]\d\d[ T]\d\d:\S+ +`;
 const REQUEST = '(GET|HEAD|POST|PUT|PATCH|DELETE|OPTIONS) /';
 
-/** A time zone, a thread or the logger's name may precede a level. In lower case it is too common a word for that, unless it is marked. */
-const levelNearby = (names: string): string =>
-  raw`(\S+ +){0,4}(\[?(${names})|([\[<|] ?|level=)(?i:${names}))([^A-Za-z]|$)`;
+/** A time zone, a thread or the logger's name may precede a level. */
+const WORDS = raw`(\S+ +){0,4}`;
 
 /** A logger's whole line, such as those of Rich, Koa and Next.js. A busy program writes several within microseconds. */
 const LOGGED = startsLike(
@@ -46,23 +47,32 @@ const LOGGED = startsLike(
   // .NET indents its messages by six.
   ` {1,4}[<>=x-]{2,3} ${REQUEST}`,
   raw` {1,4}${REQUEST}\S* \d{3} (in )?[\d.]+ ?m?s`,
-  ` {1,4}${TIME}(${levelNearby(LEVELS)}|(?i:${LEVELS})([^A-Za-z]|$))`,
+  raw` {1,4}${TIME}(${WORDS}\[?(${DATED_LEVELS})|\[?(?i:${DATED_LEVELS}))`,
 );
 // These three may be events too, but are as common inside a report.
-const LEVEL_OR_TIME = startsLike(` +(${LEVELS}):? +[^ =]`, ` {1,4}${TIME}`);
+const LEVEL = startsLike(` +(${EVENT_LEVELS}):? +[^ =]`);
 const EXCEPTION = startsLike(raw` {1,2}(([A-Z]\w*)?Error|panic): \w`);
-const REQUESTED = startsLike(` {1,4}${REQUEST}`);
+const DETAIL = startsLike(` {1,4}(${TIME}|${REQUEST})`);
 /** Node.js indents an error by one space if it follows a line break in its report. */
 const EXCEPTION_OF_NODE = startsLike(raw` ([A-Z]\w*)?Error: `);
 
-const HAS_QUIET_LEVEL = startsLike(
-  ` *(${TIME})?${levelNearby(QUIET)}`,
-  raw` *(${TIME}(?i:${QUIET})\b|(?i:${QUIET}):|I\d{4} )`,
+/** In lower case, a name such as "alert" is an ordinary word, unless punctuation marks it. */
+const levelIn = (names: string): string => raw`(\[?(${names})|([\[<|] ?|level=)(?i:${names}))\b`;
+const MARK = raw`(:|\t|  | ?\|)`;
+const HEAD = startsLike(raw`\S`, ` {1,4}${TIME}`);
+const IS_QUIET = startsLike(
+  ` *(${TIME})?(${WORDS}${levelIn(QUIET)}|(?i:${QUIET})${MARK})`,
+  raw` *(${TIME}(?i:info|debug) |I\d{4} )`,
 );
-const HAS_LOUD_LEVEL = startsLike(
-  ` *(${TIME})?${levelNearby(LOUD)}`,
-  raw` *(${TIME})?((?i:${LOUD})\b|\w*(Error|Exception): |[WEF]\d{4} )`,
+const MAY_BE_LOUD = startsLike(
+  raw` *(${TIME})?(${WORDS}${levelIn(LOUD)}|(?i:${LOUD})\b|[WEF]\d{4} )`,
+  '.*(Error|Exception): ',
 );
+const IS_LOUD = startsLike(
+  raw` +(${TIME})?${levelIn(LOUD)}[\]>:]? +[^ =]`,
+  raw` +${TIME}((?i:${LOUD})${MARK}|\w*(Error|Exception): )`,
+);
+const IS_LOUD_LATER = startsLike(` +${TIME}${WORDS}${levelIn(LOUD)}`);
 
 const FRAME = startsLike(raw`(at|from|File) |\.\.\.|---|#\d|(\d+|right): |\S+Exception\b|\[Previous line`);
 const FILE_AND_LINE = /\.[a-z]{1,5}:\d/;
@@ -80,9 +90,20 @@ function isProse(text: string): boolean {
   return !FRAME.test(trimmed) && !DATA.test(trimmed) && !FILE_AND_LINE.test(text);
 }
 
-function isBelowWarning(text: string): boolean {
-  const head = text.slice(0, HEAD_CHARS);
-  return HAS_QUIET_LEVEL.test(head) && !HAS_LOUD_LEVEL.test(head);
+/** Whether an indented line is an exception, or has the level of a warning or higher. */
+const isFailure = (text: string): boolean =>
+  EXCEPTION.test(text) || IS_LOUD.test(text) || (IS_LOUD_LATER.test(text) && !IS_QUIET.test(text));
+
+/** Whether the previous line would hide a failure from a search by level. */
+function wouldHide(previous: string, failure: string): boolean {
+  const head = previous.slice(0, HEAD_CHARS);
+  // The level of a report's detail is not the report's.
+  const beginsLikeRecord = HEAD.test(head) || LOGGED.test(previous);
+  const isBelowWarning = IS_QUIET.test(head) && !MAY_BE_LOUD.test(head);
+  const announcesMore = /[:,({[]/.test(previous.slice(-1));
+  // .NET writes the level on one line, and the message on the next, indented by six.
+  const isMessage = !previous.startsWith(' ') && /^ {6}/.test(failure);
+  return beginsLikeRecord && isBelowWarning && !announcesMore && !isMessage;
 }
 
 /** Whether a line that looks like an event begins a record. */
@@ -96,12 +117,8 @@ function beginsRecord(line: Line, previous: Line | null): boolean {
   if (announcesMore) return gapMicros > (isLogged ? AT_ONCE_MICROS : PAUSE_MICROS);
   if (gapMicros > AT_ONCE_MICROS || isLogged) return true;
   // A burst has the same times as one write, so only the text is left. Koa and chi print an empty line before an exception.
-  if (EXCEPTION.test(text))
-    return previous.text === '' ? !EXCEPTION_OF_NODE.test(text) : isBelowWarning(previous.text);
-  return (
-    LEVEL_OR_TIME.test(text) &&
-    (wasLogged || (previous.text.startsWith(' ') && isBelowWarning(previous.text)))
-  );
+  if (previous.text === '') return EXCEPTION.test(text) && !EXCEPTION_OF_NODE.test(text);
+  return wasLogged && LEVEL.test(text);
 }
 
 /**
@@ -111,7 +128,8 @@ function beginsRecord(line: Line, previous: Line | null): boolean {
 export function overdueMicros(line: Line, previous: Line | null): number {
   const { text } = line;
   if (!isInDoubt(text)) return 0;
-  if (LOGGED.test(text) || LEVEL_OR_TIME.test(text) || EXCEPTION.test(text) || REQUESTED.test(text))
+  if (previous !== null && isFailure(text) && wouldHide(previous.text, text)) return Infinity;
+  if (LOGGED.test(text) || LEVEL.test(text) || EXCEPTION.test(text) || DETAIL.test(text))
     return beginsRecord(line, previous) ? Infinity : 0;
   if (previous === null || !isProse(text)) return 0;
   const isAfterProse = isInDoubt(previous.text) && (LOGGED.test(previous.text) || isProse(previous.text));

@@ -14,7 +14,7 @@ import { merged, type Values } from '../support/values.ts';
 /** The templates that were fixed since, each with the start of its SHA-256. */
 const FIXED = {
   // An indented error no longer joins the info record before it.
-  '_indented.tpl': 'b3ecad6e9e6e78d0',
+  '_indented.tpl': 'b3173445b97f5e9f',
 };
 
 const chart = await mkdtemp(join(tmpdir(), 'distributed-logger-chart-'));

@@ -34,11 +34,27 @@ const REPORTS = [
   ['E0131 12:00:00.000001 1 main.go:7] INFO failed\n', failure('no basket')],
   ['failed to load the info\n', failure('no basket')],
   ['INFO retrying after:\n', failure('no basket')],
-  ['INFO scanned\n  CRITICAL 3\n  NOTICE 9'],
+  [' INFO retrying after:\n', failure('no basket')],
+  ['INFO scanned:\n  CRITICAL 3\n  NOTICE 9'],
+  ['INFO settings {\n  ERR: 3,\n  INFO: 1\n}'],
+  ['counts\n  INFO: 10\n  WARN: 2\n  ERROR: 1'],
+  ['env:\n  LOG_LEVEL: INFO\n  DEBUG: false\n  PORT: 80'],
+  ['ERROR check failed\n  DEBUG: a=1\n  ERROR: no name\n  WARNING: old field'],
+  ['ERROR failed\n  2026-01-31 12:00:00 notice sent\n  2026-01-31 12:00:01 alert raised'],
+  ['INFO history\n  2026-01-31 12:00:00 alert raised\n  2026-01-31 12:00:01 fine paid'],
+  [' 2026-01-31 12:00:00 INFO sent\n 2026-01-31 12:00:00 INF got ERR as the reply'],
+  [' INFO sent\n ERR_CLOSED was the reply'],
+  ['listening\n ERROR failed\n ERR no stock'],
+  ['info: Shop[0]\n      ERROR 42 is harmless'],
   ['order failed\n  2026-01-31 12:00:00 infrastructure is down\n  2026-01-31 12:00:05 HTTP 502'],
   ['order is invalid\n  ERROR no name\n  WARNING: old field'],
 ].map((words) => format(...words));
 const consul = sharedConsul();
+
+const namesOf = (...levels: string[]) =>
+  [...LEVEL_NAMES].flatMap(([name, level]) =>
+    levels.includes(level) && name === name.toUpperCase() ? name : [],
+  );
 
 const jobs = (indent: string, count: number) =>
   Array.from({ length: count }, (_, at) => `${indent}worker: job ${at} is done`);
@@ -118,14 +134,26 @@ test('indented lines keep their own records and times, unless they were written 
       ' 2026-01-31 12:00:00 [main] ERROR no price',
       ' 2026-01-31 12:00:00 error: no cart',
       ' 2026-01-31 12:00:00 [warn] no name',
+      'listening',
+      ' 2026-01-31 12:00:00 ERRORS in batch',
+      'listening',
+      ' 2026-01-31 12:00:00 Warnings: 2',
     ],
-    levels: [...LEVEL_NAMES.keys()].flatMap((name) => [
-      'listening',
-      ` 2026-01-31 12:00:00 ${name} paid`,
-      'listening',
-      ` 2026-01-31 12:00:00 [main] [${name.toLowerCase()}] paid`,
-      ' INFO stored',
-      ` ${name.toUpperCase()} paid`,
+    loud: namesOf('warn', 'error', 'fatal').flatMap((name) =>
+      [
+        ` 2026-01-31 12:00:00 ${name} no INFO`,
+        ` 2026-01-31 12:00:00 ${name.toLowerCase()}: failed`,
+        ` 2026-01-31 12:00:00 [main] [${name.toLowerCase()}] failed`,
+        ` ${name} failed`,
+        `  [${name}] failed`,
+        // The loggers read this as a level too.
+        `  ${name}: 2`,
+      ].flatMap((line) => [' INFO stored', line, 'INFO stored', line]),
+    ),
+    quiet: namesOf('trace', 'debug', 'info').flatMap((name) => [
+      `${name} stored\n  ${name}: 10`,
+      `${name} stored`,
+      '  ERR no stock',
     ]),
     'after-info': [
       ...[
@@ -135,13 +163,8 @@ test('indented lines keep their own records and times, unless they were written 
         '2026-01-31 12:00:00,123 - root - DEBUG - stored',
         'time=2026-01-31T12:00:00Z level=info msg=stored',
         'I0131 12:00:00.000001 1 main.go:7] stored',
-        ' 2026-01-31 12:00:00 INF stored',
+        ' 2026-01-31 12:00:00 INFO stored',
       ].flatMap((line) => [line, '  Error: one\n    at f (/app/a.js:1:1)', line, ' TypeError: two']),
-      ' 2026-01-31 12:00:00 INF stored',
-      ' 2026-01-31 12:00:00 KeyError: no cart',
-      ' INFO stored',
-      ' INF stored',
-      ' ERR no stock',
     ],
     // These only resemble the lines of Rich.
     unpadded: [
@@ -153,6 +176,18 @@ test('indented lines keep their own records and times, unless they were written 
     reports: REPORTS,
     'raw-0': ['starting', '    deeply indented', '', '\tat App.main(App.java:1)'],
   };
+  // A line with INF begins a record only after a pause.
+  const bursts = [
+    [' 2026-01-31 12:00:00 INF stored', ' 2026-01-31 12:00:00 ERR no stock'],
+    [' 2026-01-31 12:00:00 INF stored', ' 2026-01-31 12:00:00 KeyError: no cart'],
+    [' 2026-01-31 12:00:00 INF stored', '  Error: one\n    at f (/app/a.js:1:1)'],
+    [' 2026-01-31 12:00:00 INF stored', ' TypeError: two'],
+    [' 2026-01-31 12:00:00 INF stored\n 2026-01-31 12:00:00 DBG sent', ' SEVERE no stock'],
+  ];
+  await node.write(
+    'shop_bursts',
+    bursts.flatMap((records, at) => spaced(records, 0, 10 * at)),
+  );
   const paces = [
     [slow, 10_000],
     [busy, 2],
@@ -165,6 +200,10 @@ test('indented lines keep their own records and times, unless they were written 
   for (const [pods, gapMs] of paces)
     for (const [pod, records] of Object.entries(pods))
       await t.test(pod, () => assertSpaced(node, pod, records, gapMs));
+  await t.test('bursts', async () => {
+    const rows = await node.rowsOf('bursts', bursts.flat());
+    assert.deepEqual(rows.map(textOf), bursts.flat());
+  });
 });
 
 test('an error stays with its report when the runtime stalls, or the other stream writes in between', async (t) => {

@@ -42,7 +42,7 @@ test('each line is emitted once and in order, and a backlog is joined like live 
 });
 
 test('an indented error does not join the info line before it', () => {
-  for (const level of ['ERR', 'SEVERE', 'crit'])
+  for (const level of ['ERR', 'SEVERE', 'crit:'])
     assertApart(' 2026-01-31 12:00:00 INF stored', 0.06, ` 2026-01-31 12:00:00 ${level} failed`);
   assertApart('INFO stored', 0.06, '  Error: failed\n    at charge (/app/pay.js:3:9)');
   assertApart('order failed\n  Error: no stock\n    at charge (/app/pay.js:3:9)');
