@@ -136,6 +136,8 @@ async function watch(outletFor: (onSettled: OnSettled) => Outlet): Promise<void>
 
 async function stop(): Promise<void> {
   const late = pause(STOP_MAX_MS, NEVER);
+  // A node that shuts down may kill the pod while it waits for the loggers.
+  save().catch(onSaveError);
   await watcher?.stop();
   await Promise.race([insist(save, onSaveError), late]);
 }

@@ -6,7 +6,7 @@ import { type Entry, encodeRequests, type Request, sizeOf } from '../shipping/ot
 import { sequelOf } from '../shipping/rejections.ts';
 import type { Sender } from '../shipping/sender.ts';
 import type { Settings } from '../shipping/settings.ts';
-import type { Mark, OnSettled, Outlet, Parcel, SavedBatch } from './outlet.ts';
+import type { Mark, OnSettled, Outlet, Parcel } from './outlet.ts';
 import { entriesFor, topicFor } from './records.ts';
 
 export interface OutboxParts {
@@ -16,6 +16,7 @@ export interface OutboxParts {
   readonly metrics: Pick<ShippingMetrics, 'countLosses'>;
   readonly onSettled: OnSettled;
   readonly warn: (text: string, cause: unknown) => void;
+  readonly stopWait?: typeof STOP_WAIT;
 }
 
 interface Batch {
@@ -35,10 +36,11 @@ interface TopicQueue {
 
 /** For all topics, before compression. That is about 30,000 Events. */
 const QUEUE_MAX_BYTES = 16 * 1024 * 1024;
-/** Before compression. A request in flight must fit into the ConfigMap. */
+/** Before compression. A restart can repeat one batch of each topic. */
 const BATCH_BYTES = 256 * 1024;
 const FULL_WAIT_MS = 50;
-const STOP_WAIT_MS = 3000;
+/** A stop begins no batch after the first time, so that the last response can arrive before the second, even after a failover. */
+const STOP_WAIT = { sendingMs: 5000, responseMs: 20_000 };
 const { signal: NEVER } = new AbortController();
 
 const emptyBatch = (): TopicQueue['open'] => ({ marks: [], entries: [], sizeBytes: 0 });
@@ -55,6 +57,7 @@ export class Outbox implements Outlet {
   /** Ends the waits for more lines. */
   readonly #stopping = new AbortController();
   readonly #stopped = new AbortController();
+  #mayBeginBatch = true;
 
   constructor(parts: OutboxParts) {
     this.#parts = parts;
@@ -87,30 +90,14 @@ export class Outbox implements Outlet {
   }
 
   async stop(): Promise<void> {
+    const { sendingMs, responseMs } = this.#parts.stopWait ?? STOP_WAIT;
     this.#stopping.abort();
-    await Promise.race([Promise.all(this.#queues.map(({ sending }) => sending)), pause(STOP_WAIT_MS, NEVER)]);
+    const sent = Promise.all(this.#queues.map(({ sending }) => sending));
+    const late = pause(responseMs, this.#stopped.signal);
+    await Promise.race([sent, pause(sendingMs, this.#stopped.signal)]);
+    this.#mayBeginBatch = false;
+    await Promise.race([sent, late]);
     this.#stopped.abort();
-    for (const queue of this.#queues) closeBatch(queue);
-  }
-
-  unsent(): SavedBatch[] {
-    return this.#queues
-      .flatMap(({ topic, batches }) => batches.map((batch, at) => ({ topic, at, ...batch })))
-      .sort((one, other) => one.at - other.at)
-      .map(({ topic, marks, requests }) => ({
-        topic,
-        marks,
-        requests: requests.map((request) => ({ ...request, body: request.body.toString('base64') })),
-      }));
-  }
-
-  restore({ topic, marks, requests }: SavedBatch): boolean {
-    const queue = this.#queueOf(topic);
-    if (queue === undefined) return false;
-    const decoded = requests.map((request) => ({ ...request, body: Buffer.from(request.body, 'base64') }));
-    queue.batches.push({ marks, requests: decoded });
-    this.#startSending(queue);
-    return true;
   }
 
   #queueOf(topic: string | undefined): TopicQueue | undefined {
@@ -136,7 +123,7 @@ export class Outbox implements Outlet {
       await this.#send(queue.topic, requests);
       queue.batches.shift();
       for (const mark of marks) this.#parts.onSettled(mark);
-    } while (queue.batches.length > 0 || queue.open.marks.length > 0);
+    } while (this.#mayBeginBatch && (queue.batches.length > 0 || queue.open.marks.length > 0));
     queue.sending = null;
   }
 

@@ -11,24 +11,11 @@ export interface Parcel {
   readonly reports: readonly [Report, ...Report[]];
 }
 
-/** Requests that the next watcher must send byte for byte, because the loggers may have stored the first one. */
-export interface SavedBatch {
-  /** The header Dlog-Topic. */
-  readonly topic: string;
-  readonly marks: readonly Mark[];
-  /** Each body is in base64. */
-  readonly requests: readonly { body: string; plainBytes: number; count: number }[];
-}
-
 export interface Outlet {
   /** Resolves once the outlet can take more. */
   add(parcels: readonly Parcel[]): Promise<void>;
-  /** Waits a short time for the last responses. */
+  /** Waits a limited time for the last responses. */
   stop(): Promise<void>;
-  /** The first batch of each topic comes first. */
-  unsent(): SavedBatch[];
-  /** False if this outlet cannot send the batch. */
-  restore(batch: SavedBatch): boolean;
 }
 
 /** Called once the lines are stored, or are known not to be collected. */
@@ -69,5 +56,5 @@ export function collectorOutlet(
     }
   }
 
-  return { add, stop: () => pause(STOP_WAIT_MS, NEVER), unsent: () => [], restore: () => false };
+  return { add, stop: () => pause(STOP_WAIT_MS, NEVER) };
 }

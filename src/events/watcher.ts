@@ -3,13 +3,16 @@ import type { CoreV1Event, KubernetesObject, V1Pod } from '@kubernetes/client-no
 import type { Change } from '../kubernetes/index.ts';
 import { pause } from '../lib/backoff.ts';
 import { zstdCompressSync, zstdDecompressSync } from '../lib/zlib.ts';
-import type { Mark, OnSettled, Outlet, Parcel, SavedBatch } from './outlet.ts';
+import type { Mark, OnSettled, Outlet, Parcel } from './outlet.ts';
 import { knownPods, notePod, reportOf } from './pods.ts';
 import { Progress } from './progress.ts';
 import type { Report } from './records.ts';
 import { PodStates } from './states.ts';
 
-/** The data of the ConfigMap. Watchers up to 0.10.0 use the first three keys, and keep the others unchanged. */
+/**
+ * The data of the ConfigMap. Watchers up to 0.10.0 use the first three keys, and keep the others unchanged.
+ * It must hold no text of a record, because its readers may lack access to the logs, and an erasure does not reach it.
+ */
 export type Saved = {
   /** The positions of the watches. */
   readonly events?: string;
@@ -19,11 +22,10 @@ export type Saved = {
   readonly ahead?: string;
 };
 
-/** What has happened after the positions. It is valid only with these, since an older watcher may have moved them. */
+/** The stored changes after the positions. They count only with these positions, which an older watcher may have moved. */
 interface Ahead {
   readonly positions: readonly [events: string, pods: string];
   readonly stored: { readonly events: number[]; readonly pods: number[] };
-  readonly unsent: SavedBatch[];
 }
 
 /** What `changesOf` yields. */
@@ -37,19 +39,10 @@ const WAITING_READS_MAX = 32;
 const AHEAD_CHARS_MAX = 700 * 1024;
 const { signal: NEVER } = new AbortController();
 
-/** Leaves out the batches that do not fit. The next watcher reads their Events from the API again. */
+/** Empty if it does not fit. The next watcher then repeats those changes. */
 function packed(ahead: Ahead): string {
-  let chars = 0;
-  const fitting = ahead.unsent.filter(({ requests }) => {
-    for (const { body } of requests) chars += body.length;
-    return chars <= AHEAD_CHARS_MAX;
-  });
-  for (let count = fitting.length; count >= 0; count -= Math.ceil(count / 8) || 1) {
-    const json = JSON.stringify({ ...ahead, unsent: fitting.slice(0, count) });
-    const text = zstdCompressSync(Buffer.from(json)).toString('base64');
-    if (text.length <= AHEAD_CHARS_MAX) return text;
-  }
-  return '';
+  const text = zstdCompressSync(Buffer.from(JSON.stringify(ahead))).toString('base64');
+  return text.length <= AHEAD_CHARS_MAX ? text : '';
 }
 
 function unpacked({ events = '', pods = '', ahead }: Saved): Ahead | null {
@@ -90,21 +83,18 @@ export class Watcher {
       pods: new Progress(saved.pods, ahead?.stored.pods),
     };
     this.#outlet = outletFor((mark) => this.#settle(mark));
-    for (const batch of ahead?.unsent ?? [])
-      if (this.#outlet.restore(batch)) for (const mark of batch.marks) this.#take(mark);
   }
 
   saved(): Saved {
     const { events, pods } = this.#progress;
     if (this.#unsentStates === 0) this.#savedStates = this.#states.saved;
     const stored = { events: events.storedSteps(), pods: pods.storedSteps() };
-    const unsent = this.#outlet.unsent();
-    const isAhead = stored.events.length + stored.pods.length + unsent.length > 0;
+    const isAhead = stored.events.length + stored.pods.length > 0;
     return {
       events: events.position,
       pods: pods.position,
       states: this.#savedStates,
-      ...(isAhead && { ahead: packed({ positions: [events.position, pods.position], stored, unsent }) }),
+      ...(isAhead && { ahead: packed({ positions: [events.position, pods.position], stored }) }),
     };
   }
 
@@ -166,15 +156,14 @@ export class Watcher {
   }
 
   /** Empty if there is nothing to report, or if this change has been reported before. */
-  #parcelOf(source: Mark[0], { metadata }: KubernetesObject, [first, ...more]: readonly Report[]): Parcel[] {
-    const mark = [source, Number(metadata?.resourceVersion)] as const;
-    return first !== undefined && this.#take(mark) ? [{ mark, reports: [first, ...more] }] : [];
-  }
-
-  #take([source, version]: Mark): boolean {
-    if (source !== 'states') return this.#progress[source].take(version);
-    this.#unsentStates += 1;
-    return true;
+  #parcelOf(
+    source: 'events' | 'pods',
+    { metadata }: KubernetesObject,
+    [first, ...more]: readonly Report[],
+  ): Parcel[] {
+    const version = Number(metadata?.resourceVersion);
+    if (first === undefined || !this.#progress[source].take(version)) return [];
+    return [{ mark: [source, version], reports: [first, ...more] }];
   }
 
   #settle([source, version]: Mark): void {

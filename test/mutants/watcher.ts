@@ -22,10 +22,10 @@ export const WATCHER_MUTANTS = mutantsOf({
     '',
     watcher,
   ],
-  'watcher: an unanswered request is not saved': [
-    'src/events/watcher.ts',
-    'this.#outlet.unsent()',
-    '[]',
+  'watcher: a stop does not wait for the last response': [
+    'src/events/outbox.ts',
+    'await Promise.race([sent, late]);',
+    '',
     watcher,
   ],
 });

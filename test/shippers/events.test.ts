@@ -282,8 +282,10 @@ test(
     await stored(1);
 
     failures = 2;
-    await events.stop('SIGTERM');
+    const stopping = events.stop('SIGTERM');
+    // Only the retry after the request's timeout gets a response.
     losesResponses = false;
+    await stopping;
     events.start();
     await stored(COUNT);
     kube.put('events', event('shop/Pod/gone', 'Last'));

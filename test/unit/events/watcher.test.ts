@@ -5,6 +5,7 @@ import { describe, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Outbox } from '../../../src/events/outbox.ts';
 import { type Saved, Watcher } from '../../../src/events/watcher.ts';
+import { zstdDecompressSync } from '../../../src/lib/zlib.ts';
 import { entriesOf } from '../../../src/shipping/otlp.ts';
 import { eventually } from '../../support/eventually.ts';
 import { containerStatus, ended, event, pod } from '../../support/kube-objects.ts';
@@ -22,8 +23,9 @@ const settings = { clusterName: '', topics: [topic('pods', ['*'], ['bank']), top
 class FakeLoggers {
   readonly reasons: string[] = [];
   readonly requests = new Set<string>();
-  /** `refused` stores nothing, and `unanswered` stores without a response. */
+  /** `refused` stores nothing, and `unanswered` stores without a response until `respond`. */
   faults: Record<string, 'refused' | 'unanswered'> = {};
+  readonly #responses = new EventEmitter();
 
   async send({ topic }, request, signal: AbortSignal) {
     const fault = this.faults[topic];
@@ -31,9 +33,14 @@ class FakeLoggers {
       this.requests.add(request.body.toString('hex'));
       this.reasons.push(...entriesOf(request).map(({ text }) => JSON.parse(text).reason));
     }
-    if (fault) await once(signal, 'abort');
+    if (fault) await once(this.#responses, 'respond', { signal });
     signal.throwIfAborted();
     return { kind: 'stored', rejected: 0 } as const;
+  }
+
+  respond() {
+    this.faults = {};
+    this.#responses.emit('respond');
   }
 
   has(count: number) {
@@ -48,10 +55,15 @@ const changeOf = (object, version: number) => ({
 const eventAt = (version: number, namespace = 'shop', more = {}) =>
   changeOf(event(`${namespace}/Service/web`, `E${version}`, more), version);
 
-function start(loggers: FakeLoggers, saved: Saved = {}, events = null) {
+function start(
+  loggers: FakeLoggers,
+  saved: Saved = {},
+  events = null,
+  stopWait = { sendingMs: 200, responseMs: 200 },
+) {
   const damage = [];
   const parts = { settings, mask: (text) => text, sender: loggers, metrics: null, warn: assert.fail };
-  const outletFor = (onSettled) => new Outbox({ ...parts, onSettled } as never);
+  const outletFor = (onSettled) => new Outbox({ ...parts, onSettled, stopWait } as never);
   const watcher = new Watcher(saved, outletFor, (error) => damage.push(error));
   const watches = new EventEmitter();
   void watcher.follow(on(watches, 'pods') as never, events ?? on(watches, 'events'));
@@ -86,7 +98,7 @@ describe('the watcher', { concurrency: true }, () => {
   });
 
   for (const fault of ['refused', 'unanswered'] as const)
-    test(`a topic whose request is ${fault} delays no other, and a restart stores each record once`, async () => {
+    test(`a topic whose request is ${fault} delays no other, and a restart repeats at most that request`, async () => {
       const loggers = new FakeLoggers();
       const events = [eventAt(11, 'bank'), eventAt(12), eventAt(13, 'bank'), eventAt(14)];
       const failed = changeOf(pod('bank/job', [containerStatus(0, ended('a', 1))]), 2);
@@ -103,23 +115,40 @@ describe('the watcher', { concurrency: true }, () => {
       loggers.faults = { money: fault };
       const saved = await run({ events: '10', pods: '1' }, 2);
       assert.partialDeepStrictEqual(saved, { events: '10', pods: '1' }, 'an older watcher loses nothing');
+      const repeated = loggers.reasons.filter((reason) => !['E12', 'E14'].includes(reason));
+      assert.equal(repeated.length > 0, fault === 'unanswered');
       loggers.faults = {};
-      const last = await run(saved, 5);
+      const last = await run(saved, 5 + repeated.length);
       assert.deepEqual([last.events, last.pods, last.ahead], ['14', '2', undefined]);
-      assert.deepEqual(loggers.reasons.toSorted(), ['E11', 'E12', 'E13', 'E14', 'Error']);
+      assert.deepEqual(loggers.reasons.toSorted(), ['E11', 'E12', 'E13', 'E14', 'Error', ...repeated].sort());
     });
 
-  test('the next watcher sends what the API has forgotten, unless an older watcher has run since', async () => {
+  test('the ConfigMap has only the versions of Events, even if the loggers refuse them', async () => {
     const loggers = new FakeLoggers();
-    loggers.faults = { pods: 'refused' };
-    const first = start(loggers, { events: '10' });
+    loggers.faults = { money: 'refused' };
+    const { watches, stop } = start(loggers, { events: '10' });
+    watches.emit('events', [eventAt(11, 'bank'), eventAt(12)], '12');
+    await loggers.has(1);
+    const { ahead, ...others } = await stop();
+    assert.deepEqual(others, { events: '10', pods: '1', states: '[]' });
+    assert.deepEqual(JSON.parse(zstdDecompressSync(Buffer.from(ahead, 'base64')).toString()), {
+      positions: ['10', '1'],
+      stored: { events: [12], pods: [] },
+    });
+  });
+
+  test('a stop waits for a late response, and leaves the later Events to the next watcher', async () => {
+    const loggers = new FakeLoggers();
+    loggers.faults = { pods: 'unanswered' };
+    const first = start(loggers, { events: '10' }, null, { sendingMs: 0, responseMs: 60_000 });
     first.watches.emit('events', [eventAt(11)], '11');
-    await sleep(100);
-    const saved = await first.stop();
-    loggers.faults = {};
-    await start(loggers, { ...saved, events: '11' }).stop();
-    assert.deepEqual(loggers.reasons, []);
-    await start(loggers, saved).stop();
+    await loggers.has(1);
+    first.watches.emit('events', [eventAt(12)], '12');
+    await sleep(50);
+    const stopping = first.stop();
+    await sleep(50);
+    loggers.respond();
+    assert.deepEqual(await stopping, { events: '11', pods: '1', states: '[]' });
     assert.deepEqual(loggers.reasons, ['E11']);
   });
 
@@ -130,7 +159,7 @@ describe('the watcher', { concurrency: true }, () => {
   });
 });
 
-test('a storm during an outage fills a bounded queue, and what the ConfigMap cannot hold is read again', async () => {
+test('a storm during an outage fills a bounded queue, and the next watcher reads it again', async () => {
   const COUNT = 2000;
   const loggers = new FakeLoggers();
   let read = 0;
@@ -140,12 +169,12 @@ test('a storm during an outage fills a bounded queue, and what the ConfigMap can
       yield [[eventAt(read, 'shop', { message })], String(read)];
     }
   }
-  loggers.faults = { pods: 'unanswered' };
+  loggers.faults = { pods: 'refused' };
   const first = start(loggers, {}, storm());
   await eventually('the queue is full', () => read > COUNT / 2);
   const saved = await first.stop();
   assert.ok(read < 0.6 * COUNT, `${read} Events were read`);
-  assert.ok(JSON.stringify(saved).length < 750 * 1024);
+  assert.deepEqual(saved, { events: '', pods: '1', states: '[]' });
 
   loggers.faults = {};
   const second = start(loggers, saved, storm());
