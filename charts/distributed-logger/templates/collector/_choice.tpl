@@ -19,8 +19,16 @@ would otherwise break an install that the user has adapted to the OpenTelemetry 
 {{- if not (deepEqual $image (list "otel/opentelemetry-collector-k8s" "0.165.0" "IfNotPresent")) -}}
 {{- $reasons = append $reasons "collector.image is changed" -}}
 {{- end -}}
-{{- if regexMatch `^v?0\.([0-9]|10)\.[0-9]+(@|$)` (toString $values.image.tag) -}}
+{{- if regexMatch `^v?0\.([0-9]|10)([.@-]|$)` (toString $values.image.tag) -}}
 {{- $reasons = append $reasons (printf "image.tag is %s, and the built-in collector needs 0.11.0 or later" $values.image.tag) -}}
+{{- end -}}
+{{- range ($collector.mask).expressions -}}
+{{- /* Go accepts more than re2js: a repeated group name, and aliases of Unicode classes. Both have the short categories, such as \p{Lu}. */ -}}
+{{- $names := regexFindAll `<\w+>` (regexFindAll `\(\?P?<\w+>` . -1 | join "") -1 -}}
+{{- $rest := regexReplaceAll `\\\\|\\[pP]([CLMNPSZ]|\{\^?(C[cfos]?|[LMNPSZ][a-z]?)\})` . "" -}}
+{{- if or (ne (len $names) (len (uniq $names))) (regexMatch `\\[pP]` $rest) -}}
+{{- $reasons = append $reasons (printf "collector.mask.expressions has %s, and the built-in collector rejects repeated group names and some names of Unicode classes" .) -}}
+{{- end -}}
 {{- end -}}
 {{- $memory := (($collector.resources).limits).memory | default 0 -}}
 {{- $memoryBytes := include "distributed-logger.bytes" $memory | float64 -}}
