@@ -6,8 +6,8 @@
  */
 export const POD_STATE_LABEL = 'dlog:state';
 
-/** On the Events of a pod whose owner is no workload, such as an operator's resource or a node: the kind of that owner. */
-export const OWNER_LABEL = 'dlog:owner';
+/** On the Events of a pod without an owner. Its value is empty, because a search for words would find any other. */
+export const OWNERLESS_LABEL = 'dlog:ownerless';
 
 export const STUCK_STATES = ['unscheduled', 'waiting', 'restarting', 'unready'] as const;
 export type StuckState = (typeof STUCK_STATES)[number];

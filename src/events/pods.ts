@@ -1,15 +1,13 @@
 // Remembers what the lines of a pod need, and finds its containers that have failed.
 import type { CoreV1Event, V1Pod } from '@kubernetes/client-node';
 import { LRUCache } from 'lru-cache';
-import { OWNER_LABEL } from '../contract/pod-states.ts';
+import { OWNERLESS_LABEL } from '../contract/pod-states.ts';
 import type { Change } from '../kubernetes/index.ts';
 
 /** The last Events of a pod follow its deletion. */
 const DELETED_KEPT_MS = 60_000;
 /** A kubelet may omit a run for a moment, so more runs are remembered than the status shows. */
 const SPARE_IDS = 8;
-/** The lines of a pod with such an owner name its workload. */
-const WORKLOAD_KINDS = /^(?:ReplicaSet|Deployment|StatefulSet|DaemonSet|Job|CronJob)$/;
 
 /** The failed runs that a pod's status shows: of each container the previous one and the present one. */
 const failuresOf = ({ metadata, status }: V1Pod) =>
@@ -41,8 +39,7 @@ export function identityOf({ metadata, spec }: V1Pod) {
   const controller = ownerReferences?.find((one) => one.controller);
   const owner = controller && { kind: controller.kind, name: controller.name };
   const collect = annotations?.['distributed-logger/collect'];
-  const hasOtherOwner = owner !== undefined && !WORKLOAD_KINDS.test(owner.kind);
-  const marked = hasOtherOwner ? { ...labels, [OWNER_LABEL]: owner.kind } : labels;
+  const marked = owner ? labels : { ...labels, [OWNERLESS_LABEL]: '' };
   return { name, uid, labels: marked, owner, collect, node: spec?.nodeName };
 }
 

@@ -1,5 +1,5 @@
 // What the rules keep of a line that they have read, and the text that is shown for it.
-import { OWNER_LABEL } from '../../contract/pod-states.ts';
+import { OWNERLESS_LABEL } from '../../contract/pod-states.ts';
 import type { Level, SearchPattern } from '../../contract/search.ts';
 import { copyOf } from '../aggregate/aggregator.ts';
 import { exampleOf } from '../aggregate/patterns.ts';
@@ -18,7 +18,7 @@ export const RUN_FIELD = 'k8s.container.restart_count';
 export const POD_ID_FIELD = 'k8s.pod.uid';
 /** On a warning about a pod: the watcher that sent it also records the states of pods. */
 export const HAS_STATES_FIELD = 'dlog.pod_states';
-export const OWNER_FIELD = `k8s.pod.label.${OWNER_LABEL}`;
+export const OWNERLESS_FIELD = `k8s.pod.label.${OWNERLESS_LABEL}`;
 const KEPT_FIELDS = [
   'pod',
   'container',
@@ -31,7 +31,7 @@ const KEPT_FIELDS = [
   'pod_state',
   'since',
   'count',
-  OWNER_FIELD,
+  OWNERLESS_FIELD,
 ] as const;
 const KEPT_READERS = KEPT_FIELDS.map((name) => ({ name, read: ownReaderOf(name) }));
 

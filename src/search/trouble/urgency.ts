@@ -1,6 +1,6 @@
 // Whether a problem deserves an alert yet. The list shows every problem at once, but much of what happens in a cluster heals by itself.
 import { URGENCIES, type Urgency } from '../../contract/trouble.ts';
-import { type Line, OWNER_FIELD } from './lines.ts';
+import { type Line, OWNERLESS_FIELD } from './lines.ts';
 import { MINUTE_MS } from './timeline.ts';
 import type { Workload } from './workloads.ts';
 
@@ -22,7 +22,7 @@ export const criticalIf = (isDue: boolean): Urgency => (isDue ? 'critical' : 'no
 
 /** A pod without an owner, such as a debug shell, is no service. `line` is an Event about the pod. */
 export function limitedFor(workload: Workload, line: Line, urgency: Urgency): Urgency {
-  const hasOwner = workload.field !== 'pod' || line.fields[OWNER_FIELD] !== undefined;
+  const hasOwner = workload.field !== 'pod' || line.fields[OWNERLESS_FIELD] === undefined;
   return hasOwner || urgency === 'none' ? urgency : 'warning';
 }
 

@@ -116,13 +116,13 @@ test('a deleted pod is released after a minute, unless a new pod has taken its n
   assert.deepEqual([known.size, [...known.keys()].sort()], [2, ['bank/gone', 'shop/db-0']]);
 });
 
-test('only a pod whose owner is no workload gets a label that names it', () => {
+test('only a pod without an owner gets a label, which has no word for a search to find', () => {
   const labelsOf = (...kinds: string[]) =>
     identityOf({
       metadata: { labels: { app: 'db' }, ownerReferences: kinds.map((kind) => ({ kind, controller: true })) },
     }).labels;
   assert.deepEqual(
     [labelsOf(), labelsOf('StatefulSet'), labelsOf('Cluster')],
-    [{ app: 'db' }, { app: 'db' }, { app: 'db', 'dlog:owner': 'Cluster' }],
+    [{ app: 'db', 'dlog:ownerless': '' }, { app: 'db' }, { app: 'db' }],
   );
 });

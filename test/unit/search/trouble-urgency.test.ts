@@ -28,10 +28,10 @@ const together = (first: PodStory, ...others: PodStory[]): PodStory => {
   first.lines.push(...others.flatMap((story, at) => replica(story, `${at}`).lines));
   return first;
 };
-const bare = (story: PodStory, owner?: string): PodStory => {
+const bare = (story: PodStory, hasOwner = false): PodStory => {
   for (const { resource } of story.lines) {
     delete resource['k8s.deployment.name'];
-    Object.assign(resource, { 'k8s.pod.name': 'shell' }, owner && { 'k8s.pod.label.dlog:owner': owner });
+    Object.assign(resource, { 'k8s.pod.name': 'shell' }, hasOwner || { 'k8s.pod.label.dlog:ownerless': '' });
   }
   return story;
 };
@@ -158,7 +158,7 @@ const STORIES: Record<string, Record<string, PodStory>> = {
     'is a Job whose retry lacks its image': attempt(once(), 99).starts(80).is(5, 'waiting', 'ErrImagePull'),
     'is a CronJob that failed three times': fails(job(), 900, 600, 300),
     'is a nightly CronJob that failed twice': fails(job(), 30 * HOUR, 6 * HOUR),
-    "is an operator's crashing pod": bare(looping(app(), HOUR, 0), 'Cluster'),
+    "is an operator's crashing pod": bare(looping(app(), HOUR, 0), true),
   },
 };
 
