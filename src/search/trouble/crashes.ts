@@ -176,8 +176,9 @@ async function* tallyOfService(
   const rollouts =
     containers.length > 1 ? yield* scans.timesOf({ workload, query: ROLLOUTS, period, isWhole: true }) : null;
   const rolloutMs = rollouts?.lastMs ?? 0;
+  const all = containers.map(({ fields, exits }) => new Series(fields, exits));
   const latest = latestOf(
-    containers.map(({ fields, exits }) => new Series(fields, exits)),
+    all,
     ({ last }, sinceMs) => states.of(last) === 'deleted' || (rolloutMs > last.timeMs && rolloutMs <= sinceMs),
   );
   const exits = latest.flatMap((series) => series.exits);
@@ -188,7 +189,12 @@ async function* tallyOfService(
   let urgency = urgencies.includes('critical')
     ? 'critical'
     : yield* urgencyOfLast(scans, workload, timeline, newest);
-  if (urgency === 'none' && (urgencies.includes('warning') || areSpread(exits))) urgency = 'warning';
+  // An operator may replace each pod after its first exit. A rollout may have brought the fix.
+  const ends = all
+    .map(({ last }) => last)
+    .filter(({ timeMs }) => timeMs > rolloutMs && newest.timeMs - timeMs <= 2 * LOOP_MS);
+  const recurs = urgencies.includes('warning') || areSpread(exits) || areSpread(ends);
+  if (urgency === 'none' && recurs) urgency = 'warning';
   return { ...countsOf(exits), urgency, hasEnded: active.length === 0 };
 }
 

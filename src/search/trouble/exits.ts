@@ -131,7 +131,9 @@ export function latestOf(
 }
 
 /** Whether replicas crash in turn. Those that lose a dependency exit together, once. */
-export function areSpread(exits: readonly Exit[]): boolean {
-  const gapsMs = gapsMsOf(exits.toSorted((one, other) => one.timeMs - other.timeMs));
-  return gapsMs.filter((gapMs) => gapMs > MINUTE_MS).length + 1 >= OCCASIONS_MIN;
+export function areSpread(exits: readonly Pick<Exit, 'timeMs'>[]): boolean {
+  const occasionsMs: number[] = [];
+  for (const { timeMs } of exits.toSorted((one, other) => one.timeMs - other.timeMs))
+    if (timeMs - (occasionsMs.at(-1) ?? 0) > MINUTE_MS) occasionsMs.push(timeMs);
+  return occasionsMs.length >= OCCASIONS_MIN;
 }

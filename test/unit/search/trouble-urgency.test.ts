@@ -101,6 +101,17 @@ const STORIES: Record<string, Record<string, PodStory>> = {
     'is a stuck pod without an owner': bare(app().is(600, 'unscheduled')),
     'runs out of memory every half hour': leaks(30, 80 * MINUTE),
     'has replicas that exit in turn': together(...[400, 200, 15].map((ago) => app().exits(ago, 1))),
+    'has many replicas, of which one exits every 45 s': together(
+      ...[195, 150, 105, 60, 15].map((ago) => app().exits(ago, 1)),
+    ),
+    'has its pod replaced after each exit': together(
+      app().exits(15, 1),
+      ...[255, 135].map((ago) =>
+        app()
+          .exits(ago, 1)
+          .is(ago - 30, 'deleted'),
+      ),
+    ),
     'is lost with its node again and again': app().every(600, 1500, 0, (ago, story) =>
       story.exits(ago, 255, 'Unknown'),
     ),
