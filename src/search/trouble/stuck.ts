@@ -46,6 +46,22 @@ function isOverdue(line: Line, timeline: Timeline): boolean {
   return (fields.pod_state === 'waiting' && !waitsForNode) || ageMs >= GRACE_MS.infrastructure;
 }
 
+/** Whether an earlier pod had this state too long ago, and none has started since. A CronJob may replace each pod before it is overdue. */
+async function* hasWaitedBefore(
+  scans: Scans,
+  workload: Workload,
+  timeline: Timeline,
+  state: StuckState,
+): Sliced<boolean> {
+  if (workload.kind !== 'CronJob' || (state !== 'unscheduled' && state !== 'waiting')) return false;
+  const { untilMs } = timeline.period;
+  const recent = { sinceMs: untilMs - STUCK_HOLDS_MS, untilMs };
+  const [start] = yield* eventsOf(scans, workload, ['Started', 'Completed'], recent);
+  const period = { sinceMs: start?.timeMs ?? recent.sinceMs, untilMs: untilMs - GRACE_MS.infrastructure };
+  const query = `${STATES} AND ${termOf('pod_state', state)}`;
+  return period.sinceMs < period.untilMs && (yield* scans.timesOf({ workload, query, period })) !== null;
+}
+
 async function* examine(scans: Scans, workload: Workload, timeline: Timeline): Sliced<Finding | null> {
   const { untilMs } = timeline.period;
   const recent = { sinceMs: untilMs - STUCK_HOLDS_MS, untilMs };
@@ -72,7 +88,7 @@ async function* examine(scans: Scans, workload: Workload, timeline: Timeline): S
   const isDue =
     state === 'restarting'
       ? !isJob(workload) && (count > 0 || isOverdue(line, timeline))
-      : isOverdue(line, timeline);
+      : isOverdue(line, timeline) || (yield* hasWaitedBefore(scans, workload, timeline, state));
   const facts = (isCritical: boolean) => ({
     count,
     since: sinceMs,

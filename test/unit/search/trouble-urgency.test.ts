@@ -61,6 +61,10 @@ const STORIES: Record<string, Record<string, PodStory>> = {
       .event(900, 'warn', 'FailedScheduling: 0/6 nodes', 'pod')
       .event(800, 'info', 'Scheduled: done', 'pod')
       .event(90, 'warn', 'FailedScheduling: 0/6 nodes', 'pod'),
+    'is a CronJob whose every run waits for a node': together(
+      job().is(30, 'unscheduled'),
+      job().is(390, 'unscheduled').event(330, 'info', 'Started: Started container app').is(300, 'finished'),
+    ),
     'waits for its volume': app()
       .event(99, 'warn', 'FailedAttachVolume: Multi-Attach error', 'pod')
       .is(70, 'waiting', CREATING),
@@ -124,6 +128,14 @@ const STORIES: Record<string, Record<string, PodStory>> = {
     'waits five minutes for a node, as a new replica does': together(
       app().is(275, 'unscheduled'),
       app().is(9, 'unscheduled'),
+    ),
+    'is a CronJob that replaces each pod before it gets a node': together(
+      job().is(30, 'unscheduled'),
+      ...[390, 210].map((ago) =>
+        job()
+          .is(ago, 'unscheduled')
+          .is(ago - 150, 'deleted'),
+      ),
     ),
     'lacks its image': app().is(5, 'waiting', 'Container app has not started: ErrImagePull'),
     'lacks a Secret': app()
