@@ -196,3 +196,13 @@ test('Prometheus scrapes it, and expects it only if it is enabled', async () => 
     assert.equal(job, replicas === 0 ? undefined : SENDER);
   }
 });
+
+test('a sender whose image is pinned to 0.10.0 gets no option that it would exit at', async () => {
+  const remoteClusters = { twin: { budgetBytes: '100Mi', sameNamespaces: true } };
+  const present = argumentsOf(await rendered(PODS, { remoteClusters }));
+  const pinned = argumentsOf(await rendered(PODS, { remoteClusters, image: { tag: '0.10.0' } }));
+  assert.deepEqual(
+    present.filter((one) => !pinned.includes(one)),
+    [`--loggers=logs/${NAME}`, '--remote-cause=twin'],
+  );
+});

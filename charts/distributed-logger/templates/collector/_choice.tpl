@@ -3,6 +3,11 @@
 {{- if and .Values.collector.builtin (not (include "distributed-logger.reasonsForOpenTelemetry" . | fromJsonArray)) }}true{{ end -}}
 {{- end -}}
 
+{{/* Not empty if image.tag names a version before 0.11.0. */}}
+{{- define "distributed-logger.isImageBefore011" -}}
+{{- if regexMatch `^v?0\.([0-9]|10)([.@-]|$)` (toString .Values.image.tag) }}true{{ end -}}
+{{- end -}}
+
 {{/*
 Why the built-in collector might not work with these values, as a JSON list. A values file turns collector.builtin on, so an upgrade
 would otherwise break an install that the user has adapted to the OpenTelemetry Collector.
@@ -19,7 +24,7 @@ would otherwise break an install that the user has adapted to the OpenTelemetry 
 {{- if not (deepEqual $image (list "otel/opentelemetry-collector-k8s" "0.165.0" "IfNotPresent")) -}}
 {{- $reasons = append $reasons "collector.image is changed" -}}
 {{- end -}}
-{{- if regexMatch `^v?0\.([0-9]|10)([.@-]|$)` (toString $values.image.tag) -}}
+{{- if include "distributed-logger.isImageBefore011" . -}}
 {{- $reasons = append $reasons (printf "image.tag is %s, and the built-in collector needs 0.11.0 or later" $values.image.tag) -}}
 {{- end -}}
 {{- range ($collector.mask).expressions -}}
