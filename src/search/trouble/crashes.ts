@@ -15,7 +15,7 @@ import {
   stops,
 } from './events.ts';
 import { areSpread, type Exit, exitsOf, LOOP_MS, latestOf, Series } from './exits.ts';
-import { isJobDeleted, runsOf, urgencyOfAttempts } from './jobs.ts';
+import { isJobDeleted, runsOf, urgencyOfAttempts, withUnfinished } from './jobs.ts';
 import { type Line, POD_ID_FIELD, RUN_FIELD } from './lines.ts';
 import type { Finding, Rule } from './rule.ts';
 import type { Scans, Sliced } from './scans.ts';
@@ -127,11 +127,10 @@ async function* tallyOfJob(
   const runs = yield* runsOf(scans, workload, timeline, newest.timeMs);
   const sinceMs = Math.min(Math.max(draft.since, runs.sinceMs), newest.timeMs);
   const containers = yield* exitsOf(scans, workload, { ...timeline.period, sinceMs });
-  const counts = containers
-    ? countsOf(containers.flatMap(({ exits }) => exits))
-    : { ...draft, isMixed: true };
+  const exits = containers?.flatMap((container) => container.exits);
+  const counts = exits ? countsOf(exits) : { ...draft, isMixed: true };
   const urgency = yield* urgencyOfAttempts(scans, workload, timeline, {
-    runs,
+    runs: yield* withUnfinished(scans, workload, timeline, runs, exits ?? []),
     attempts: counts.count,
     newest,
   });

@@ -1,6 +1,7 @@
 // What the Events of a Job or a CronJob say about its runs. A failed attempt is retried, so only a Job that has given up has failed.
 import type { Urgency } from '../../contract/trouble.ts';
 import { CRASHES, eventsOf, stops } from './events.ts';
+import type { Exit } from './exits.ts';
 import type { Line } from './lines.ts';
 import type { Scans, Sliced } from './scans.ts';
 import { STATES, States } from './states.ts';
@@ -26,6 +27,7 @@ const ATTEMPTS_MAX = 10;
 /** A Job's last attempt may end this long after the Job has given up. */
 const ENDING_MS = MINUTE_MS;
 const OVERDUE_MS = 10 * SECOND_MS;
+const DELETIONS_READ = 50;
 
 export interface Runs {
   /** The Jobs that have failed since one succeeded, the newest first. */
@@ -59,6 +61,34 @@ export async function* runsOf(
     // Other Events have whole seconds, and a crash has the end of its second.
     sinceMs: boundary ? boundary.timeMs + SECOND_MS : 0,
   };
+}
+
+/** Adds the Jobs that had a failed attempt, and that their CronJob deleted before they succeeded or gave up, as the policy `Replace` does. */
+export async function* withUnfinished(
+  scans: Scans,
+  workload: Workload,
+  timeline: Timeline,
+  runs: Runs,
+  exits: readonly Exit[],
+): Sliced<Runs> {
+  if (workload.kind !== 'CronJob') return runs;
+  const query = 'stream:=event AND reason:=SuccessfulDelete AND message:"Deleted job"';
+  const period = timeline.history;
+  const deletions = yield* scans.newest(DELETIONS_READ, { workload, query, period, isWhole: true });
+  // A CronJob also deletes old Jobs that have finished.
+  const earliestMs = Math.max(runs.sinceMs - SECOND_MS, period.untilMs - STREAK_HISTORY_MS);
+  const counted = new Set(runs.failures.map(({ fields }) => fields.object));
+  const failures = [...runs.failures];
+  for (const deletion of deletions) {
+    // The name of a Job ends with the minute for which it was scheduled. Kubernetes drops many Events of a busy CronJob, so that of its creation may be missing.
+    const [, name, minute] = /Deleted job (\S+-(\d+))$/.exec(deletion.text) ?? [];
+    const startMs = Number(minute) * MINUTE_MS;
+    const hasFailed = exits.some(({ timeMs }) => timeMs >= startMs && timeMs <= deletion.timeMs);
+    if (!hasFailed || startMs < earliestMs || counted.has(`Job/${name}`)) continue;
+    counted.add(`Job/${name}`);
+    failures.push(deletion);
+  }
+  return { ...runs, failures: failures.sort((one, other) => other.timeMs - one.timeMs) };
 }
 
 /** For a workload whose newest Job has failed. */

@@ -12,12 +12,24 @@ export const STATES = 'stream:=event AND level:debug';
 export const STUCK_HOLDS_MS = 2 * STUCK_REPEAT_MS + 5 * MINUTE_MS;
 const PODS_MAX = 5000;
 const ID_CHARS_MAX = 64;
+/** A pod that becomes unready so many times has not recovered in between. */
+const RELAPSES = 3;
+/** Two lines for each relapse, and room for repeated lines. */
+const TURNS_KEPT = 4 * RELAPSES;
 
 interface History {
   /** The latest state, and the time of its line. */
   state: string;
   timeMs: number;
   firstReadyMs: number;
+  /** Its latest lines with the state `ready` or `unready`, the oldest first. */
+  turns: { readonly timeMs: number; readonly isReady: boolean }[];
+}
+
+export interface Flapping {
+  readonly id: string;
+  /** From the first to the last of its latest relapses. */
+  readonly spanMs: number;
 }
 
 export class States {
@@ -43,11 +55,31 @@ export class States {
 
   #add(id: string, state: string, timeMs: number): void {
     if (!this.#byPodId.has(id) && this.#byPodId.size < PODS_MAX)
-      this.#byPodId.set(copyOf(id), { state: '', timeMs: 0, firstReadyMs: Number.POSITIVE_INFINITY });
+      this.#byPodId.set(copyOf(id), {
+        state: '',
+        timeMs: 0,
+        firstReadyMs: Number.POSITIVE_INFINITY,
+        turns: [],
+      });
     const history = this.#byPodId.get(id);
     if (history === undefined) return;
     if (state === 'ready') history.firstReadyMs = Math.min(history.firstReadyMs, timeMs);
     if (timeMs > history.timeMs) Object.assign(history, { state: copyOf(state), timeMs });
+    if (state !== 'ready' && state !== 'unready') return;
+    history.turns.push({ timeMs, isReady: state === 'ready' });
+    history.turns = history.turns.sort((one, other) => one.timeMs - other.timeMs).slice(-TURNS_KEPT);
+  }
+
+  /** Of the pods that keep becoming unready, the one that does so most often. It has recovered once it is ready for twice its usual cycle. */
+  flappingAt(nowMs: number): Flapping | undefined {
+    const found = [...this.#byPodId].flatMap(([id, { state, timeMs, turns }]) => {
+      const relapses = turns.filter(({ isReady }, at) => !isReady && (turns[at - 1]?.isReady ?? true));
+      const first = relapses.at(-RELAPSES);
+      if (id === undefined || first === undefined) return [];
+      const spanMs = (relapses.at(-1) ?? first).timeMs - first.timeMs;
+      return state === 'unready' || (state === 'ready' && nowMs - timeMs <= spanMs) ? { id, spanMs } : [];
+    });
+    return found.sort((one, other) => one.spanMs - other.spanMs || compareTexts(one.id, other.id))[0];
   }
 
   /** The pod with the oldest line comes first. */

@@ -3,12 +3,13 @@ import { isStuck, type StuckState } from '../../contract/pod-states.ts';
 import { type Cause, causeOf, crashCauseOf } from './cause.ts';
 import { containerOf, probeOf, runOf } from './crashes.ts';
 import { eventsOf, isProbeKill } from './events.ts';
+import { LOOP_MS } from './exits.ts';
 import { type Line, POD_ID_FIELD } from './lines.ts';
 import type { Finding, Rule } from './rule.ts';
 import type { Scans, Sliced } from './scans.ts';
-import { STATES, STUCK_HOLDS_MS, States } from './states.ts';
+import { type Flapping, STATES, STUCK_HOLDS_MS, States } from './states.ts';
 import { MINUTE_MS, sumOf, type Timeline } from './timeline.ts';
-import { criticalIf, GRACE_MS, lacksObject, limitedFor } from './urgency.ts';
+import { criticalIf, GRACE_MS, isMoreUrgent, lacksObject, limitedFor } from './urgency.ts';
 import { causeOfWarning, findingOf, WARNINGS } from './warnings.ts';
 import { isJob, termOf, type Workload } from './workloads.ts';
 
@@ -62,10 +63,14 @@ async function* hasWaitedBefore(
   return period.sinceMs < period.untilMs && (yield* scans.timesOf({ workload, query, period })) !== null;
 }
 
-async function* examine(scans: Scans, workload: Workload, timeline: Timeline): Sliced<Finding | null> {
+async function* findingOfStuck(
+  scans: Scans,
+  workload: Workload,
+  timeline: Timeline,
+  { stuckPodIds }: States,
+): Sliced<Finding | null> {
   const { untilMs } = timeline.period;
   const recent = { sinceMs: untilMs - STUCK_HOLDS_MS, untilMs };
-  const { stuckPodIds } = yield* States.read(scans, workload, timeline, recent.sinceMs);
   if (stuckPodIds.length === 0) return null;
   const pods = stuckPodIds.slice(0, PODS_READ).map((id) => termOf(POD_ID_FIELD, id));
   const lines = yield* scans.newest(LINES_READ, {
@@ -109,6 +114,42 @@ async function* examine(scans: Scans, workload: Workload, timeline: Timeline): S
     facts(isDue || (state === 'waiting' && warning !== undefined && lacksObject(warning))),
     cause,
   );
+}
+
+/** For a pod that is ready again before each grace period ends. The finding lasts while it is ready, so that its alert does too. */
+async function* findingOfFlapping(
+  scans: Scans,
+  workload: Workload,
+  timeline: Timeline,
+  { id, spanMs }: Flapping,
+): Sliced<Finding | null> {
+  const { untilMs } = timeline.period;
+  const [line, ...earlier] = yield* scans.newest(LINES_READ, {
+    workload,
+    query: `${STATES} AND pod_state:=unready AND ${termOf(POD_ID_FIELD, id)}`,
+    period: { sinceMs: untilMs - STUCK_HOLDS_MS, untilMs },
+  });
+  if (line === undefined) return null;
+  let first = line;
+  for (const one of earlier) if (first.timeMs - one.timeMs <= spanMs) first = one;
+  const since = Math.max(timeline.history.sinceMs, sinceMsOf(first));
+  const period = { sinceMs: since - WARNED_BEFORE_MS, untilMs };
+  const query = `${WARNINGS} AND ${MEANINGS.unready.warnings} AND ${termOf('pod', line.fields.pod ?? '')}`;
+  const count = (yield* scans.timesOf({ workload, query, period }))?.count ?? 0;
+  const [warning = line] = yield* scans.newest(1, { workload, query, period });
+  const urgency = limitedFor(workload, line, spanMs <= LOOP_MS ? 'critical' : 'warning');
+  return findingOf('keeps becoming unready', { count, since, urgency }, causeOf(warning));
+}
+
+async function* examine(scans: Scans, workload: Workload, timeline: Timeline): Sliced<Finding | null> {
+  const { untilMs } = timeline.period;
+  const states = yield* States.read(scans, workload, timeline, untilMs - STUCK_HOLDS_MS);
+  const present = yield* findingOfStuck(scans, workload, timeline, states);
+  const flapping = states.flappingAt(untilMs);
+  const repeated = flapping && (yield* findingOfFlapping(scans, workload, timeline, flapping));
+  return repeated && isMoreUrgent(repeated.urgency ?? 'none', present?.urgency ?? 'none')
+    ? repeated
+    : present;
 }
 
 export const stuck: Rule = (workload, timeline) => {

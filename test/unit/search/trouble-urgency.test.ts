@@ -2,7 +2,19 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { PodStory } from '../../support/pod-story.ts';
-import { access, ageOf, app, HOUR, job, looping, MINUTE, rowOf, warning } from '../../support/trouble.ts';
+import {
+  access,
+  ageOf,
+  app,
+  END_MS,
+  HOUR,
+  job,
+  looping,
+  MINUTE,
+  rowOf,
+  rowsOf,
+  warning,
+} from '../../support/trouble.ts';
 
 const LIMIT = 'BackoffLimitExceeded: Job has reached the specified backoff limit';
 const BACK_OFF = 'BackOff: Back-off restarting failed container app';
@@ -48,6 +60,26 @@ const killed = (...ages: number[]) =>
     app(),
   );
 
+/** Unready for 80 s from each of these ages, with the lines that the watcher has written by now. */
+function flaps(...ages: number[]): PodStory {
+  const story = app();
+  for (const ago of ages) {
+    story.is(ago - 30, 'unready', 'Container app is not ready');
+    if (ago > 110) story.is(ago - 110, 'ready');
+  }
+  return story;
+}
+const deletesJob = (story: PodStory, ago: number, scheduled: number) => {
+  const minute = Math.floor((END_MS / 1000 - scheduled) / MINUTE);
+  return story.event(ago, 'info', `SuccessfulDelete: Deleted job ${story.name}-${minute}`, 'workload');
+};
+/** Each of these Jobs crashes twice, and is replaced after five minutes. The first attempt of the present one has failed too. */
+function replaced(story: PodStory, ...ages: number[]): PodStory {
+  for (const ago of ages)
+    deletesJob(attempt(attempt(story, ago - 20), ago - 60).is(ago - 301, 'deleted'), ago - 300, ago);
+  return attempt(story, 25);
+}
+
 const STORIES: Record<string, Record<string, PodStory>> = {
   none: {
     'waits 90 s for a node': app().is(60, 'unscheduled'),
@@ -71,6 +103,22 @@ const STORIES: Record<string, Record<string, PodStory>> = {
     'waits for the network of a new node': app().every(2, 70, 0, warning('NetworkNotReady: no CNI', 'pod')),
     'is on a node that reboots': app().is(280, 'unready', 'The pod is not ready: node a does not report'),
     'is unready for a minute': app().is(30, 'unready', 'Container app is not ready'),
+    'is unready for the second time': flaps(160, 40),
+    'is unready again, long after it has stopped flapping': flaps(3 * HOUR, 3 * HOUR - 120, 40),
+    'has replicas that are each unready once': together(flaps(40), flaps(160), flaps(280)),
+    'is a CronJob that succeeded after its Jobs were replaced': attempt(
+      replaced(job(), 1500, 1200, 900).completes(20),
+      9,
+    ),
+    'is a CronJob that deletes an old Job while it retries': deletesJob(
+      attempt(job().completes(300), 25),
+      9,
+      900,
+    ),
+    'is a CronJob that replaces Jobs that have not crashed': attempt(
+      [960, 660, 360].reduce((story, ago) => deletesJob(story, ago - 300, ago), job()),
+      25,
+    ),
     'exits once': app().exits(15, 1),
     'exits once while it starts': app().exits(15, 1).is(10, 'restarting', RESTARTING, 60),
     'exits twice in a moment': app().exits(15, 1).exits(12, 1),
@@ -92,6 +140,10 @@ const STORIES: Record<string, Record<string, PodStory>> = {
   },
   warning: {
     'is a CronJob that failed once': fails(fails(job(), 900, 800).completes(600), 300),
+    'is a CronJob that replaced one crashing Job': replaced(job(), 360),
+    'is unready every 20 minutes': flaps(2440, 1240, 40),
+    'is a flapping pod without an owner': bare(flaps(280, 160, 40)),
+    'runs out of memory every three hours': leaks(180, 6 * HOUR + 15),
     'is a CronJob that failed twice': fails(job(), 600, 300),
     'is a CronJob that missed its deadline': job().event(
       60,
@@ -137,6 +189,9 @@ const STORIES: Record<string, Record<string, PodStory>> = {
           .is(ago - 150, 'deleted'),
       ),
     ),
+    'is a CronJob that replaces each crashing Job': replaced(job(), 960, 660, 360),
+    'is unready for most of every two minutes': flaps(280, 160, 40),
+    'is ready for a moment, as every two minutes': flaps(360, 240, 120),
     'lacks its image': app().is(5, 'waiting', 'Container app has not started: ErrImagePull'),
     'lacks a Secret': app()
       .event(35, 'warn', 'FailedMount: secret "db" not found', 'pod')
@@ -193,6 +248,38 @@ for (const [urgency, stories] of Object.entries(STORIES))
         assert.deepEqual([row.urgency, row.ended], [urgency, undefined], row.problem);
       });
   });
+
+describe('a pod that keeps becoming unready', () => {
+  it('has one problem, with the failed probe as its cause', async () => {
+    const story = flaps(HOUR, 480, 360, 240, 120).event(
+      125,
+      'warn',
+      'Unhealthy: Readiness probe failed: 503',
+    );
+    const row = await rowOf(story);
+    assert.deepEqual([row.problem, ageOf(row.since)], ['keeps becoming unready, 1 warning', 480]);
+    assert.match(row.cause, /Readiness probe failed: 503/);
+  });
+
+  it('is not listed once it stays ready or is deleted', async () => {
+    for (const story of [flaps(660, 540, 420), flaps(360, 240, 120).is(5, 'deleted')])
+      assert.deepEqual(await rowsOf(withLine(story)), []);
+  });
+});
+
+describe('a CronJob that deletes its failed Jobs', () => {
+  it('has each of them counted once', async () => {
+    const story = job();
+    for (const ago of [600, 300]) {
+      deletesJob(attempt(story, ago - 20), ago - 40, ago);
+      const deletion = story.lines.at(-1);
+      const object = `Job/${JSON.parse(deletion.text).msg.split(' ').at(-1)}`;
+      const text = JSON.stringify({ level: 'warn', msg: LIMIT, reason: 'BackoffLimitExceeded', object });
+      story.lines.push({ ...deletion, text });
+    }
+    assert.equal((await rowOf(story)).urgency, 'warning');
+  });
+});
 
 describe('a container that was lost with its node', () => {
   it('has not crashed, whatever happened before', async () => {
