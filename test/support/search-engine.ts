@@ -148,7 +148,8 @@ export function loggerOf(given, options = {}) {
       return {
         next: (isLate) => withStoppedCpuClock(() => engine.next(id, isLate)),
         aggregation: () => engine.aggregation(id),
-        aggregatedHits: () => engine.aggregatedHits(id),
+        // The engines of earlier releases have no top lines.
+        aggregatedHits: () => engine.aggregatedHits?.(id) ?? [],
         [Symbol.dispose]: () => engine.close(id),
       };
     },
