@@ -1,6 +1,8 @@
 // Recognizes queries in the languages of other tools. Most are valid here, as words or as a pasted message, and just find nothing. People
 // also paste lines that contain SQL or bars, so each rule asks for more than a keyword.
+
 import type { SearchHint } from '../../contract/search.ts';
+import { anyCase } from '../../lib/any-case.ts';
 import { textBeforeFilters } from './pasted.ts';
 
 const { raw } = String;
@@ -82,7 +84,7 @@ const LANGUAGES: readonly Language[] = [
   },
   {
     shows: new RegExp(
-      raw`^(?i:select\s.+\sfrom\s+${LOG_TABLE})|^(?:WHERE\s|where\s+[\w.]+\s*[=<>!])|^(?:[\w.]+\s*[=<>!]+\s*[^\s=<>!]\S*\s+(?i:and|or)\s+)*${SQL_TEST}`,
+      raw`^${anyCase(raw`select\s.+\sfrom\s+${LOG_TABLE}`)}|^(?:WHERE\s|where\s+[\w.]+\s*[=<>!])|^(?:[\w.]+\s*[=<>!]+\s*[^\s=<>!]\S*\s+${anyCase('and|or')}\s+)*${SQL_TEST}`,
     ),
     detail:
       'This looks like SQL. Write conditions such as level:>=error AND status:(500 OR 502), path:*cart*, ms:[1 TO 5] or NOT user:*.',

@@ -1,0 +1,7 @@
+// Makes a part of a JavaScript regular expression ignore case. The modifier group of the language cannot do that here: V8 13.6 (Node.js 24)
+// ignores it in some patterns once it stops optimizing regular expressions, which it does in a process that has compiled many
+// (`TooMuchRegExpCode` in regexp.cc). The same line would then have another level in an old process than in a new one.
+
+/** Returns a group. `source` may have escapes such as `\s`, but no letters within brackets. */
+export const anyCase = (source: string): string =>
+  `(?:${source.replace(/\\x..|\\.|[a-z]/gi, (one) => (one.length > 1 ? one : `[${one.toUpperCase()}${one.toLowerCase()}]`))})`;
