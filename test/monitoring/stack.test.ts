@@ -283,6 +283,7 @@ describe('monitoring', () => {
             !text.includes('job="distributed-logger-collector"') && // in test/shippers
             !text.includes('job="distributed-logger-alerts"') && // in references.test.ts
             !text.startsWith('distributed_logger_remote_cluster_') && // in test/shippers
+            !text.startsWith('distributed_logger_remote_node_') && // needs a remote cluster; in metrics.test.ts
             (hasLeaderMetric(consulVersion) || !text.startsWith('consul_server_isLeader')),
         );
       for (const selector of selected) {
