@@ -1,5 +1,7 @@
 // Renders docs/reference/cli.md from the command definitions, exit codes and hints of dlog.
+import { Command, Help } from '@commander-js/extra-typings';
 import { commandsOf, defineCommands, nameOf } from '../src/cli/command-line.ts';
+import { withMatchOptions } from '../src/cli/commands/matching.ts';
 import type { Parent } from '../src/cli/definition.ts';
 import { EXIT_CODES, HINTS } from '../src/cli/failures.ts';
 import { ERRORS } from '../src/errors.ts';
@@ -10,18 +12,17 @@ const MORE: Readonly<Record<string, string>> = {
   logs: `The command also accepts \`rs/NAME\`, but not a Service. \`--previous\` needs the chart's collector, and covers up to 25 containers.
 \`--tail\` accepts up to 100,000 lines. \`-l\` matches the labels that a pod had when it wrote the line, and does not see labels with an empty value.
 New lines are printed as they arrive, so lines from different nodes may be a few seconds out of order.
-To use \`kubectl dlog\`, install the package globally, which also installs the plugin \`kubectl-dlog\`. On Windows, write \`kubectl dlog logs\`.
+A global install of the package includes the plugin \`kubectl-dlog\`. On Windows, write \`kubectl dlog logs\`.
 
 | subject | behaviour |
 | --- | --- |
-| \`--tail N\` | N counts only the lines that containers printed. Kubernetes Events since the first of those lines are shown too, limited to the newest N, or to 20 if N is less than 20. |
+| \`--tail N\` | Kubernetes Events since the first of the N lines are shown too, limited to the newest N, or to 20 if N is less than 20. |
 | repeated Events | Repeats of an Event are shown as one row that ends with a count such as \`(12 times)\`, until the container prints a line. With \`-f\`, a repeat is shown every five minutes. \`--json\` prints every Event, except with \`--tail\`, where a row has the field \`repeats\`. |
-| \`--plain\` | Events are omitted, so a tool such as \`jq\` receives only what the containers printed. |
 | a query for Events | If the query uses \`stream:event\`, \`exit_code\`, \`restart_count\` or \`_cause\`, Events are counted and printed like log lines. \`--plain\` also prints Events for a query on \`reason\` or \`object\`, unless a container's line matches too. |
 | no kubeconfig | dlog connects to a logger on this machine, such as one started by \`npm start\`, unless a flag asks for Kubernetes. |
 | a name without a kind | The name selects the pod or workload with exactly that name. A hint lists other pods whose names contain it. |
 | \`-i\`, \`-e\`, \`-E\`, \`--exclude-pod\` | These flags take RE2 regular expressions, as in stern. dlog applies \`-i\` and \`-e\` on the client, to each line or whole stack trace, so a query is faster than these flags. |
-| flags that are accepted but have no effect | These are \`-t\`, \`--timestamps\`, \`--prefix\`, \`--all-containers\`, \`--all-pods\`, \`--init-containers\`, \`--ephemeral-containers\`, \`--ignore-errors\`, \`--max-log-requests\` and \`--no-follow\`. Spellings such as \`-l=app=web\` and \`--prefix=true\` are accepted too. |
+| flags that are accepted but have no effect | \`-t\`, \`--timestamps\`, \`--prefix\`, \`--all-containers\`, \`--all-pods\`, \`--init-containers\`, \`--ephemeral-containers\`, \`--ignore-errors\`, \`--max-log-requests\` and \`--no-follow\`. Spellings such as \`-l=app=web\` and \`--prefix=true\` are accepted too. |
 | a progress bar in a log line | dlog shows only the last state of the bar. All states are kept with \`--json\`, and with \`--plain\` when the output is a pipe. |
 | a slow Kubernetes authorizer | dlog waits up to half of \`--timeout\` for [namespaces whose access check is pending](search.md#missing-topics), and then reports that the output is incomplete. |
 | a node's clock is set back | Later lines can appear before earlier lines. \`dlog search --oldest-first\` shows the lines in the order in which they were stored. |`,
@@ -40,12 +41,46 @@ function helpOf(command: Parent): string {
   return text;
 }
 
-/** The options of every command are listed once, in the help of dlog itself. */
+/** Has only the argument and the options that the commands with a query share. */
+const queryCommand = withMatchOptions(new Command('dlog COMMAND')).helpOption(false);
+const queryTexts = [...queryCommand.registeredArguments, ...queryCommand.options].map(
+  ({ description }) => description,
+);
+const isOwn = ({ description }: { readonly description: string }): boolean =>
+  !queryTexts.includes(description);
+
+/** True only if the command shares all of them. Any other command keeps its whole help. */
+const takesQuery = ({ registeredArguments, options }: Parent): boolean =>
+  [...registeredArguments, ...options].filter((one) => !isOwn(one)).length === queryTexts.length;
+
+/** The help of a command without what the page has elsewhere: the global options, the query options and the subcommands. */
+function shortHelpOf(command: Parent): string {
+  const whole = new Help();
+  const isShown = takesQuery(command) ? isOwn : () => true;
+  command.helpOption(false).configureHelp({
+    ...command.configureHelp(),
+    visibleArguments: (of) => whole.visibleArguments(of).filter(isShown),
+    visibleOptions: (of) => whole.visibleOptions(of).filter(isShown),
+    // Without a description, only this list says what the command is for.
+    visibleCommands: (of) => (of.description() === '' ? whole.visibleCommands(of) : []),
+  });
+  // An example without arguments only repeats the usage.
+  return helpOf(command).replace(`\nExample:\n  dlog ${nameOf(command)}\n`, '');
+}
+
 function section(command: Parent): string {
   const name = nameOf(command) ?? '';
-  const help = helpOf(command.helpOption(false));
-  const more = MORE[name];
-  return `### dlog ${name}\n\n\`\`\`\n${help}\`\`\`\n${more ? `\n${more}\n` : ''}`;
+  const shared = takesQuery(command) ? 'The [query options](#query-options) also apply.' : undefined;
+  const after = [shared, MORE[name]].filter((text) => text !== undefined);
+  return `### dlog ${name}\n\n\`\`\`\n${shortHelpOf(command)}\`\`\`\n${after.map((text) => `\n${text}\n`).join('')}`;
+}
+
+function queryOptions(dlog: Parent): string {
+  const names = commandsOf(dlog)
+    .filter(takesQuery)
+    .map((command) => `\`${nameOf(command)}\``);
+  const help = helpOf(queryCommand.configureHelp(dlog.configureHelp()));
+  return `The commands ${new Intl.ListFormat('en-GB').format(names)} share these options. [Search](search.md#queries) describes the query syntax.\n\n\`\`\`\n${help}\`\`\``;
 }
 
 const exitRows = Object.values(EXIT_CODES)
@@ -61,8 +96,8 @@ export function renderCli(): string {
   const dlog = defineCommands();
   return `# dlog, the command line
 
-After you [install dlog](start.md#install), run it as \`dlog COMMAND\`. You can also run it in a logger pod with \`kubectl exec POD -- dlog COMMAND\`. Inside this
-repository, \`npx dlog COMMAND\` works too, but anywhere else npx would download an unrelated package with the same name. This page is generated from the code by \`npm run docs\`.
+[Install dlog](start.md#install) and run it as \`dlog COMMAND\`, or run it [in a logger pod](#in-a-pod). Inside this
+repository, \`npx dlog COMMAND\` works too, but anywhere else npx would download an unrelated package. This page is generated from the code by \`npm run docs\`.
 
 \`\`\`sh
 dlog status                    # a logger on this machine, such as those of npm start
@@ -74,26 +109,18 @@ ${helpOf(dlog)}\`\`\`
 
 Options can come before or after the command.
 
-Searches, counts and statistics keep running as long as they make progress, and show a progress bar on a terminal. \`--timeout\` limits how long dlog waits for each response,
-including the time that it waits because the logger is running too many long searches. Without \`--timeout\`, a count waits 5 s longer than the default timeout.
-
-If you set \`--timeout\`, it also limits the total time of a count or statistic. When that time is up, \`dlog\` prints the partial result and exits with code 69. In \`dlog mcp\` and \`dlog trouble\`,
-the timeout always limits the total time. With a \`--timeout\` below 150 s, the progress bar of a count appears only after its first request has finished.
-
 ## How dlog finds the loggers
 
-**By URL** (\`--url\`, or \`$DLOG_URL\` with a comma-separated list): give the URL of the leader Service or of any loggers. Followers redirect to the leader's own URL (\`DLOG_API_URL\`),
+**By URL** (\`--url\`, or \`$DLOG_URL\` with a comma-separated list): followers redirect to the leader's own URL (\`DLOG_API_URL\`),
 so your machine must be able to reach that URL too.
 
-**Through Consul** (\`--consul URL\`, \`--cluster NAME\`): dlog looks up the current leader in Consul.
-
-**On Kubernetes** (\`--kube\`): dlog uses your kubeconfig and HTTP proxy in the same way as kubectl, and connects to the pods through port forwarding.
-If the loggers use TLS, pass the certificate authority with \`--ca-file\`. dlog looks for loggers in the namespace given by \`-n\`, or in the namespace of your context. If there are no loggers in
+**On Kubernetes** (\`--kube\`): dlog uses your kubeconfig and HTTP proxy in the same way as kubectl.
+If the loggers use TLS, pass the certificate authority with \`--ca-file\`. dlog looks for loggers in the namespace given by \`-n\`, or in the namespace of your context. If there are none in
 the context's namespace, or in the namespace given to a search with \`-n\`, dlog uses the Helm release that has \`api.kubernetesAccess\` enabled. It finds that release by its ClusterRole, which every user can see and no
 tenant can create. \`dlog logs\` tries that release first. To use any other release, pass \`--release NAMESPACE/NAME\`.
 
 A kubeconfig credential plugin may prompt you, but must finish within \`--timeout\`. dlog ignores the fields \`tokenFile\` and \`as-groups\` of a kubeconfig user.
-You need these permissions in the loggers' namespace, and the Role \`distributed-logger-connect\` grants them:
+The Role \`distributed-logger-connect\` grants the permissions that you need in the loggers' namespace:
 
 \`\`\`yaml
 rules:
@@ -106,19 +133,27 @@ rules:
 Prefer \`--token-file\` or \`$DLOG_TOKEN\`, because \`--token\` is visible in the process list. The commands \`bench\` and \`load\` need the
 [roles](api.md#access) \`produce\` and \`read\`.
 
-If the loggers use [Kubernetes for access control](api.md#access), \`--kube\` sends the token from your kubeconfig, but only to a release that has its ClusterRole. When dlog cannot use your token,
-it requests a token for the release's administrator ServiceAccount. This happens, for example, if you use a client certificate, impersonation, or a token that only a proxy such as Rancher accepts.
+If the loggers use [Kubernetes for access control](api.md#access), \`--kube\` sends the token from your kubeconfig, but only to a release that has its ClusterRole. If dlog cannot use your token,
+it requests one for the release's administrator ServiceAccount. This happens, for example, with a client certificate, impersonation, or a token that only a proxy such as Rancher accepts.
 
 ### In a pod
 
 \`kubectl exec POD -- dlog COMMAND\` needs no options, even with TLS and tokens, because dlog reads the container's environment variables.
+It shares the logger's memory limit, so check long histories with \`dlog verify\` elsewhere.
 
-In a pod, dlog shares the memory limit with the logger. To check a long history with \`dlog verify\`, run the command somewhere else.
+## Query options
+
+${queryOptions(dlog)}
+
+Searches, counts and statistics keep running as long as they make progress, and show a progress bar on a terminal. \`--timeout\` limits the wait for each response,
+including any wait for a [free search slot](limits.md#search). Without \`--timeout\`, a count waits 5 s longer than the default.
+
+If you set \`--timeout\`, it also limits the total time of a count or statistic: dlog then prints the partial result and exits with code 69. In \`dlog mcp\` and \`dlog trouble\`,
+the timeout always limits the total time. With a \`--timeout\` below 150 s, the progress bar of a count appears only after its first request.
 
 ## Commands
 
-\`dlog help COMMAND\` shows the same help text as this page. \`dlog completion\` prints
-a shell completion script for bash, zsh or fish.
+\`dlog help COMMAND\` prints the help of one command.
 
 ${commandsOf(dlog).map(section).join('\n')}
 ## Output
@@ -129,8 +164,8 @@ go to stderr. With \`--json\`, each line of output is one JSON object:
 | command | object |
 | --- | --- |
 | \`status\` | the [status](api.md#status) as in the API |
-| \`health\` | \`{"healthy", "problems"}\`, with a sentence for each problem |
 | \`history\` | \`{"epochs"}\`, as in the [API](api.md#history) |
+| \`health\` | \`{"healthy", "problems"}\`, with a sentence for each problem |
 | \`version\` | \`{"dlog", "loggers"}\`; a logger has \`id\` and \`version\` |
 | \`members\`, \`members add\`, \`members remove\` | \`{"wanted", "members"}\`, see [Members](api.md#members) |
 | \`topics\`, \`groups\` | \`{"topics"}\` and \`{"groups"}\`, as in the [API](api.md#topics) |
@@ -147,7 +182,7 @@ go to stderr. With \`--json\`, each line of output is one JSON object:
 | \`tail\` | rows as in the API: \`{"offset", "timestamp", "epoch", "key"?, "value", "headers"?}\` |
 | \`search\`, \`logs\` | [rows](search.md#rows) as in the API |
 | \`bench\` | \`{"records", "recordBytes", "producers", "ratePerSecond", "inFlight", "seconds", "recordsPerSecond", "bytesPerSecond", "latencyMs": {"min", "mean", "p50", "p90", "p99", "p999", "max"}, "offsets": {"first", "last"}, "epochs": {"first", "last"}, "retries", "check": {"records", "lost", "repeated", "misplaced"}}\` |
-| \`load\` | the history, unless \`--history\` names a file. In that case, only the last line of the history, which is the summary |
+| \`load\` | the history; with \`--history\`, only its last line, which is the summary |
 | \`verify\` | \`{"verdict", "anomalies", "counts", "summary", "notes"}\`, see [verify.md](verify.md#the-report) |
 | \`restore\` | \`{"directory", "formerUid", "uid"}\`; with \`--from\`, \`{"directory", "backup", "time"}\` |
 | \`bucket list\` | \`{"time", "cluster", "records", "topics", "origin", "url"}\` for each backup |
