@@ -29,22 +29,34 @@ const shortened = (takes: string): string =>
     .replace(/^a whole number from /, '')
     .replace(/,? or nothing$/, '')
     .replace(/, or such a \w+ with a unit.*/, '')
-    .replace(/^lower-case letters, digits and dashes, 63 at most.*/, 'a DNS label, such as `logger-0`');
+    .replace(/^lower-case letters, digits and dashes, 63 at most.*/, 'a DNS label')
+    .replace(new RegExp(`^0 to ${Number.MAX_SAFE_INTEGER} `), '');
 
-function settingsTable(settings: Readonly<Record<string, Setting<unknown>>>, ownHostName: string): string {
-  const rows = Object.values(settings).map(({ variable, fallback, takes, about }) => {
-    const shown = fallback === null ? 'required' : fallback === '' ? '' : `\`${fallback}\``;
-    return `| \`${variable}\` | ${fallback === ownHostName ? 'the host name' : shown} | ${cell(shortened(takes))} | ${cell(about)} |`;
-  });
-  return [
+/** Kinds of value that the description of a setting already names. */
+const SELF_EVIDENT =
+  /^(a file|a directory|a token|an address|a label selector|a pod name|a namespace|a name|text)$/;
+
+function settingRow({ variable, fallback, takes, about }: Setting<unknown>, ownHostName: string): string {
+  const shown = fallback === null ? 'required' : fallback === '' ? '' : `\`${fallback}\``;
+  const accepted = shortened(takes).replace(SELF_EVIDENT, '');
+  return `| \`${variable}\` | ${fallback === ownHostName ? 'the host name' : shown} | ${cell(accepted)} | ${cell(about)} |`;
+}
+
+const settingsTable = (settings: readonly Setting<unknown>[], ownHostName: string): string =>
+  [
     '| variable | default | accepted values | description |',
     '| --- | --- | --- | --- |',
-    ...rows,
+    ...settings.map((setting) => settingRow(setting, ownHostName)),
   ].join('\n');
-}
 
 export function renderConfiguration(): string {
   const ownHostName = loggerSettings.id.fallback ?? '';
+  const ofLogger: Setting<unknown>[] = Object.values(loggerSettings);
+  const ofProducer: Setting<unknown>[] = Object.values(producerSettings);
+  const loggerRows = new Set(ofLogger.map((setting) => settingRow(setting, ownHostName)));
+  const shared = ofProducer.filter((setting) => loggerRows.has(settingRow(setting, ownHostName)));
+  const producerOnly = ofProducer.filter((setting) => !shared.includes(setting));
+  const sharedNames = new Intl.ListFormat('en-GB').format(shared.map(({ variable }) => `\`${variable}\``));
   return `# Configuration
 
 You configure the logger and the producer with environment variables. If a value is invalid, the data directory is unusable or a port is
@@ -59,11 +71,13 @@ This page is generated from the code (\`npm run docs\`).
 
 ## logger
 
-${settingsTable(loggerSettings, ownHostName)}
+${settingsTable(ofLogger, ownHostName)}
 
 ## producer
 
-${settingsTable(producerSettings, ownHostName)}
+The producer reads ${sharedNames} in the same way as the logger.
+
+${settingsTable(producerOnly, ownHostName)}
 `;
 }
 
