@@ -58,7 +58,7 @@ describe('the built-in collector in the chart', () => {
       includeNamespaces: ['team-*'],
       excludeNamespaces: ['team-x'],
       excludeContainers: ['istio-*'],
-      excludeLines: ['^$', '"GET /healthz\\b'],
+      excludeLines: ['^$', '"GET /healthz\\b', '^\\p{Lu}+$'],
       multiline: true,
       multilineExcludePods: ['shop/web-*'],
       mask: { presets: ['tokens'], fields: ['iban'], expressions: ['<pin>\\d+$'] },
@@ -141,6 +141,8 @@ describe('the built-in collector in the chart', () => {
   for (const [base, collector, message] of [
     [pods, { excludeLines: ['(?<=a)b'] }, /error parsing regexp/],
     [pods, { excludeLines: ['healthz|'] }, /would drop every line/],
+    [pods, { excludeLines: ['^\\p{Letter}+$'] }, /excludeLines: .* short category/],
+    [pods, { excludeLines: ['(?P<a>x)|(?P<a>y)'] }, /excludeLines: .* repeats a group name/],
     [pods, { mask: { expressions: ['a*'] } }, /matches the empty text/],
     [pods, { queueBytes: '1Mi' }, /collector\.queueBytes is 1Mi/],
     [pods, { proxy: 'http://proxy.test' }, /collector\.proxy needs collector\.endpoint/],

@@ -46,6 +46,9 @@
 {{- if and (mustRegexMatch . "") (has "" (regexFindAll . "\ufdd0" 1)) -}}
 {{- fail (printf "collector.excludeLines: %q matches the empty text inside a line, so it would drop every line" .) -}}
 {{- end -}}
+{{- if include "distributed-logger.mayNeedGoRegexp" . -}}
+{{- fail (printf "collector.excludeLines: %q repeats a group name, or has a Unicode class other than a short category such as \\p{L}" .) -}}
+{{- end -}}
 {{- end -}}
 {{- end -}}
 

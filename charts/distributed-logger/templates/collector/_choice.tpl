@@ -9,6 +9,16 @@
 {{- end -}}
 
 {{/*
+Not empty if the built-in collector might reject a regular expression that Helm accepts. Go accepts more than re2js: a repeated
+group name, and aliases of Unicode classes. Both have the short categories, such as \p{Lu}.
+*/}}
+{{- define "distributed-logger.mayNeedGoRegexp" -}}
+{{- $names := regexFindAll `<\w+>` (regexFindAll `\(\?P?<\w+>` . -1 | join "") -1 -}}
+{{- $rest := regexReplaceAll `\\\\|\\[pP]([CLMNPSZ]|\{\^?(C[cfos]?|[LMNPSZ][a-z]?)\})` . "" -}}
+{{- if or (ne (len $names) (len (uniq $names))) (regexMatch `\\[pP]` $rest) }}true{{ end -}}
+{{- end -}}
+
+{{/*
 Why the built-in collector might not work with these values, as a JSON list. A values file turns collector.builtin on, so an upgrade
 would otherwise break an install that the user has adapted to the OpenTelemetry Collector.
 */}}
@@ -28,10 +38,7 @@ would otherwise break an install that the user has adapted to the OpenTelemetry 
 {{- $reasons = append $reasons (printf "image.tag is %s, and the built-in collector needs 0.11.0 or later" $values.image.tag) -}}
 {{- end -}}
 {{- range ($collector.mask).expressions -}}
-{{- /* Go accepts more than re2js: a repeated group name, and aliases of Unicode classes. Both have the short categories, such as \p{Lu}. */ -}}
-{{- $names := regexFindAll `<\w+>` (regexFindAll `\(\?P?<\w+>` . -1 | join "") -1 -}}
-{{- $rest := regexReplaceAll `\\\\|\\[pP]([CLMNPSZ]|\{\^?(C[cfos]?|[LMNPSZ][a-z]?)\})` . "" -}}
-{{- if or (ne (len $names) (len (uniq $names))) (regexMatch `\\[pP]` $rest) -}}
+{{- if include "distributed-logger.mayNeedGoRegexp" . -}}
 {{- $reasons = append $reasons (printf "collector.mask.expressions has %s, and the built-in collector rejects repeated group names and some names of Unicode classes" .) -}}
 {{- end -}}
 {{- end -}}
