@@ -13,11 +13,12 @@ import { historyDays } from '../../bench/pods/volume.ts';
 import { textName } from '../../bench/pods/workload.ts';
 import { gaugeOf } from '../../bench/search/loggers.ts';
 import { published, tableOf } from '../../bench/table.ts';
-import { rssMiB, threadsMs } from '../../bench/usage.ts';
+import { threadsMs } from '../../bench/usage.ts';
 import { eventually } from '../../support/cluster.ts';
 import { installForPods } from '../../support/kube-pods-install.ts';
 import { RECOVERY_MS, type Stack } from '../../support/kube-stack.ts';
 import { Lab } from '../lab.ts';
+import { workingSetMiB } from '../soak/container-memory.ts';
 import { highestRate } from './noisy-pod.ts';
 import { NAMESPACES, PODS, topicsOf, Writers } from './writers.ts';
 
@@ -78,7 +79,7 @@ async function measure(stack: Stack, lab: Lab) {
   const used = cpuMsOfPods().map((cpuMs, at) => ({
     part: pods[at].part,
     cores: (cpuMs - cpuMsBefore[at]) / tookMs,
-    mebibytes: sum(pods[at].pids.map(rssMiB)),
+    mebibytes: sum(pods[at].pids.map(workingSetMiB)),
   }));
   const bytesPerSecond = ((await peerBytesOf(stack, leader.name)) - bytesBefore) / (tookMs / 1000);
   assert.equal((await stack.agreedLeader()).epoch, leader.epoch, 'the leader has changed');

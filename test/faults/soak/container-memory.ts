@@ -25,12 +25,26 @@ function fieldOf(stat: string, name: string): number {
   return Number(value);
 }
 
-function samplerOf(pid: number): () => Sample {
+function cgroupOf(pid: number): { readonly directory: string; readonly isV1: boolean } {
   const groups = read(`/proc/${pid}/cgroup`);
   const v1 = /^\d+:memory:(.*)$/m.exec(groups)?.[1];
-  if (v1 !== undefined) return samplerOfV1(`/sys/fs/cgroup/memory${v1}`, pid);
+  if (v1 !== undefined) return { directory: `/sys/fs/cgroup/memory${v1}`, isV1: true };
   const directory = `/sys/fs/cgroup${/^0::(.*)$/m.exec(groups)?.[1]}`;
   assert.ok(existsSync(`${directory}/memory.current`), `process ${pid} has no memory controller`);
+  return { directory, isV1: false };
+}
+
+/** The figure that the kubelet compares with the memory request of this process's container. */
+export function workingSetMiB(pid: number): number {
+  const { directory, isV1 } = cgroupOf(pid);
+  const usedBytes = Number(read(`${directory}/${isV1 ? 'memory.usage_in_bytes' : 'memory.current'}`));
+  const stat = read(`${directory}/memory.stat`);
+  return (usedBytes - fieldOf(stat, isV1 ? 'total_inactive_file' : 'inactive_file')) / 2 ** 20;
+}
+
+function samplerOf(pid: number): () => Sample {
+  const { directory, isV1 } = cgroupOf(pid);
+  if (isV1) return samplerOfV1(directory, pid);
   return () => {
     const stat = read(`${directory}/memory.stat`);
     const cacheBytes = fieldOf(stat, 'active_file') + fieldOf(stat, 'inactive_file');
