@@ -62,6 +62,12 @@ function timeLimitHint(facts: PageFacts & RequestFacts): SearchHint {
   return { code: 'time-limit', detail };
 }
 
+/** For a ranking whose time ran out after it had read `rows` of its rows. */
+export function withUnreadRows({ hints }: Coverage, rows: number): Coverage {
+  const detail = `Time ran out after reading the best ${grouped(rows)} rows. Ask for fewer rows, or allow more time.`;
+  return { complete: false, partial: true, hints: [...hints, { code: 'time-limit', detail }] };
+}
+
 /** `before` is the stage of the request's cursor. */
 export function coverageOf(before: Stage, facts: PageFacts & RequestFacts): Coverage {
   const { rows, progress, gap, hasTimedOut } = facts;

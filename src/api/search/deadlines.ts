@@ -13,6 +13,8 @@ export const DEADLINES = {
   rows: (timeoutMs: number, { searchMs }: Limits) => ({ abortMs: timeoutMs, lateMs: searchMs }),
   /** The last slice is waited for if possible, so that the numbers belong to the progress. */
   aggregation: (timeoutMs: number, { searchMs }: Limits) => ({ stopMs: timeoutMs, abortMs: searchMs }),
+  /** For the rows of a ranking, which are read after its last slice. They get this time beyond that slice and beyond the timeout. */
+  rankedRows: { overtimeMs: 1000 },
   context: (timeoutMs: number) => ({ lateMs: timeoutMs }),
   /** This search ends by itself at its timeout, unless a step waits for the bucket. */
   trouble: (timeoutMs: number) => ({ abortMs: timeoutMs + 1000 }),

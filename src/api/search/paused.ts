@@ -17,6 +17,8 @@ const CURSOR = /^[\da-f-]{36}$/;
 export interface Begun {
   readonly run: SearchRun;
   readonly scope: Scope;
+  /** For a ranking: the timeout of the last request that had only rows to read. */
+  readonly rowsTimeoutMs?: number | undefined;
 }
 
 /** What a request must have in common with the one that it continues. */
@@ -57,8 +59,8 @@ export class PausedSearches {
   });
 
   /** Takes over the run. */
-  pause({ key, topics }: Claim, { run, scope }: Begun): void {
-    this.#searches.set(key, { run, scope, topics });
+  pause({ key, topics }: Claim, begun: Begun): void {
+    this.#searches.set(key, { ...begun, topics });
   }
 
   /** The caller takes over the run. Access control: null if the search may have counted a line that this request would not find. */

@@ -12,7 +12,7 @@ import { loggerErrorOf, problemAnswer } from '../problems.ts';
 import { throwIfRevoked, within, writeAndDrain } from '../reading/readers.ts';
 import { chunkOf, type Position } from '../reading/rows.ts';
 import { partitionIn, withTopics } from '../request/topics.ts';
-import type { Coverage } from './coverage.ts';
+import { type Coverage, withUnreadRows } from './coverage.ts';
 import { DEADLINES } from './deadlines.ts';
 import { committedIn } from './extents.ts';
 import { CHANGES, CONTEXT, COUNTS, FIELDS, PATTERNS, SEARCH, STATS, TROUBLE, VALUES } from './operations.ts';
@@ -93,30 +93,38 @@ async function aggregation(
   const { stopMs, abortMs } = DEADLINES.aggregation(wanted.timeoutMs, context.bounds);
   const inTime = within(abortMs, left);
   const claim = await claimOf(reply.request, selected);
-  const { run, scope } = (claim && paused.resume(claim)) ?? (await begunIn(selected, wanted, context));
+  const begun = (claim && paused.resume(claim)) ?? (await begunIn(selected, wanted, context));
+  const { run, scope } = begun;
   using held = new DisposableStack();
   held.use(run);
+  const hasOnlyRows = run.isDone;
   const stopAtMs = performance.now() + stopMs;
   // Each request advances, however short its timeout is.
-  await run.slice(inTime).next();
+  if (!hasOnlyRows) await run.slice(inTime).next();
   await run.advance(inTime, { stopAtMs });
   throwIfRevoked(inTime);
-  const coverage = run.coverage({ gap: scope.gap === null ? 'none' : 'first', hasTimedOut: !run.isDone });
+  const searched = run.coverage({ gap: scope.gap === null ? 'none' : 'first', hasTimedOut: !run.isDone });
   reply.header('cache-control', 'no-store');
   const answer = await run.aggregation();
   const isEmpty = 'matches' in answer && answer.matches === 0;
-  const goesOn = claim !== null && !run.isDone && !left.aborted;
-  const found = goesOn
-    ? {}
-    : await hintsOf(context.searches, scope, wanted, isEmpty, within(DEADLINES.hints.abortMs, inTime));
+  const found =
+    claim !== null && !run.isDone && !left.aborted
+      ? {}
+      : await hintsOf(context.searches, scope, wanted, isEmpty, within(DEADLINES.hints.abortMs, inTime));
   throwIfRevoked(inTime);
+  const rowsMs = Math.max(0, Math.ceil(stopAtMs - performance.now())) + DEADLINES.rankedRows.overtimeMs;
+  await writeRows?.(run.aggregatedHits(within(rowsMs, left)), left);
+  const { cutAfterRows } = run;
+  const coverage = cutAfterRows === undefined ? searched : withUnreadRows(searched, cutAfterRows);
   const hints = withScopeHints(allHints(run, coverage, found), scope, wanted.query, context.service);
-  await writeRows?.(run.aggregatedHits(), left);
-  if (goesOn) {
+  // Each response reads its rows again, so only one with more time can get further. Without this limit, the cursors would never end.
+  const isLastTry = hasOnlyRows && (stopMs >= abortMs || stopMs <= (begun.rowsTimeoutMs ?? -1));
+  const goesOn = !run.isDone || (cutAfterRows !== undefined && !isLastTry);
+  if (goesOn && claim !== null && !left.aborted) {
     held.move();
-    paused.pause(claim, { run, scope });
+    paused.pause(claim, { run, scope, rowsTimeoutMs: hasOnlyRows ? stopMs : undefined });
   }
-  const cursor = run.isDone ? {} : { cursor: cursorFor(reply.request) };
+  const cursor = goesOn ? { cursor: cursorFor(reply.request) } : {};
   return { ...answer, ...hints, complete: coverage.complete, ...cursor, ...run.progress };
 }
 

@@ -62,6 +62,8 @@ export class SearchRun implements Disposable {
   isIndexBehind = false;
   mayHaveSkipped = false;
   hasReadRecent = false;
+  /** See `aggregatedHits`. */
+  cutAfterRows: number | undefined;
 
   /** Rejects with LoggerError: invalid-query, search-failed, not-ready, offset-out-of-range, offset-gone. */
   static async begin(searches: Searcher, scope: Scope, parsed: ParsedSearch): Promise<SearchRun> {
@@ -292,11 +294,17 @@ export class SearchRun implements Disposable {
     return (this.#open as OpenSearch).aggregation();
   }
 
-  /** The rows that belong to the last result of `aggregation`. */
-  async *aggregatedHits(): AsyncGenerator<Hit, void> {
+  /** The rows that belong to the last result of `aggregation`. If `signal` aborts first, it ends early and sets `cutAfterRows`. */
+  async *aggregatedHits(signal = new AbortController().signal): AsyncGenerator<Hit, void> {
     const open = this.#open as OpenSearch;
-    for (let hits = await open.aggregatedHits(); hits.length > 0; hits = await open.aggregatedHits())
+    this.cutAfterRows = undefined;
+    for (let rows = 0; ; ) {
+      const hits = signal.aborted ? null : await unlessAborted(open.aggregatedHits(), signal);
+      if (hits === null) this.cutAfterRows = rows;
+      if (hits === null || hits.length === 0) return;
+      rows += hits.length;
       yield* hits;
+    }
   }
 }
 

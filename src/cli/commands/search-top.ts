@@ -1,6 +1,7 @@
 // dlog search --highest and --lowest. The loggers must look at every match first, so this runs to its end as statistics do.
 import type { SearchTop, TopOptions } from '../../client/index.ts';
 import { grouped } from '../../lib/text.ts';
+import { CliError } from '../failures.ts';
 import { countToEnd, requireComplete } from './counting.ts';
 import { noteHints, noteNoMatch, type SearchContext } from './matching.ts';
 
@@ -29,6 +30,10 @@ export async function printTop(
         `dlog: ${grouped(matches - measured)} of ${grouped(matches)} matches have no ${field} that could be measured`,
       );
     noteHints(context, top.hints);
+  }
+  if (!top.complete && top.searched === top.total && top.hints?.some(({ code }) => code === 'time-limit')) {
+    const message = `time ran out: only the first ${grouped(top.records.length)} lines were read`;
+    throw new CliError('not-in-time', message, { hint: 'ask for fewer lines with -n' });
   }
   requireComplete(top);
 }

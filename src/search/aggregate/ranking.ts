@@ -202,9 +202,11 @@ export function rankingCollector(
       return ranking.result();
     },
     async aggregatedHits() {
+      // A call that outlasts its request must not take rows of the next one.
+      const own = unread;
       let hits: Hit[] = [];
-      while (hits.length === 0 && unread.length > 0)
-        hits = (await Promise.all(unread.splice(0, atOnce).map(read))).flat();
+      while (hits.length === 0 && own.length > 0)
+        hits = (await Promise.all(own.splice(0, atOnce).map(read))).flat();
       return hits;
     },
   };

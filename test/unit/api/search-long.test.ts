@@ -84,6 +84,47 @@ test('each response of a ranking has the best rows so far, and its cursor contin
   assert.deepEqual([last.complete, last.matches, last.cursor, opens.callCount()], [true, 180, undefined, 2]);
 });
 
+/** After the first rows of each response, a read never ends, until `mend` is called. */
+async function stalledRanking(t) {
+  const { url, engine, opens } = await slowApi(t);
+  const client = new LogClient({ target: url });
+  t.after(() => client[Symbol.asyncDispose]());
+  const read = engine.aggregatedHits.bind(engine);
+  let reads = 0;
+  const { mock } = t.mock.method(engine, 'aggregatedHits', (id) =>
+    reads++ % 2 === 0 ? read(id) : new Promise(() => {}),
+  );
+  const ask = (cursor, timeoutMs = 0) =>
+    client.searchTop('ms', { limit: 20, cursor, timeoutMs, signal: AbortSignal.timeout(10_000) });
+  return { ask, opens, mend: () => mock.restore() };
+}
+
+test('a ranking whose rows are slow ends in time with the best ones, and can be continued', async (t) => {
+  const { ask, opens, mend } = await stalledRanking(t);
+  const part = await ask(CURSOR, 500);
+  assert.deepEqual([part.complete, part.cursor, part.records.length], [false, CURSOR, 8]);
+  assert.ok(part.hints.some(({ code, detail }) => code === 'time-limit' && /best 8 rows/.test(detail)));
+  mend();
+  const whole = await ask(CURSOR, 20_000);
+  assert.deepEqual([whole.complete, whole.cursor, whole.records.length], [true, undefined, 20]);
+  assert.deepEqual(whole.records.slice(0, 8), part.records);
+  assert.equal(opens.callCount(), 1);
+});
+
+test('a ranking whose rows stay slow has no cursor once a request brings no more time', async (t) => {
+  const { ask } = await stalledRanking(t);
+  let part = await ask(CURSOR, 500);
+  while (part.searched < part.total) part = await ask(CURSOR, 500);
+  const parts = [await ask(CURSOR), await ask(CURSOR)];
+  assert.deepEqual(
+    parts.map(({ complete, cursor }) => [complete, cursor]),
+    [
+      [false, CURSOR],
+      [false, undefined],
+    ],
+  );
+});
+
 test('a ranking whose rows cannot be read says so, and wrong parameters are refused', async (t) => {
   const { url, get, engine } = await slowApi(t);
   t.mock.method(engine, 'aggregatedHits', () => Promise.reject(new LoggerError('bucket-unavailable')));

@@ -244,6 +244,14 @@ describe('dlog on a real log', () => {
         assert.throws(() => parseArguments(['search', '--highest', 'took', ...wrong], {}), { code: 'usage' });
     });
 
+    it('--highest fails if time ran out while its lines were read', async (t) => {
+      const hints = [{ code: 'time-limit', detail: 'Time ran out.' }];
+      const top = { records: [], matches: 7, measured: 7, complete: false, searched: 20, total: 20, hints };
+      t.mock.method(LogClient.prototype, 'searchTop', async () => top);
+      const ran = start(['search', '--highest', 'took']);
+      assert.match((await ran.done).message, /only the first 0 lines were read/);
+    });
+
     it('stats prints distinct counts and shares, and marks an estimate', async (t) => {
       const args = ['stats', 'took:*', '--distinct', 'took', '--share', 'took:>800ms', '--by', 'service'];
       assert.deepEqual((await printed(...args)).split('\n'), [
