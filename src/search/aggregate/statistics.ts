@@ -59,16 +59,20 @@ export class Statistics extends Groups implements Aggregator {
   }
 
   result(): Aggregation {
-    const { limit, timing } = this.#output;
+    const { limit, timing, distinct, share } = this.#output;
     const { stepMs, buckets } = this;
     const ranked = this.ranked();
+    // This runs for each bucket of each group, so plain statistics must not pay for another copy of their numbers.
+    const isPlain = distinct === undefined && share === undefined;
+    const numbersOf = (cell: Cell = { count: 0 }): Numbers =>
+      isPlain ? this.#measuresOf(cell) : this.#numbersOf(cell);
     const groups = ranked.slice(0, limit).map((group) => ({
       by: group.by,
-      ...this.#numbersOf(totalOf(group)),
+      ...numbersOf(totalOf(group)),
       ...(timing && {
         buckets: buckets.map((bucket) => ({
           time: bucket * stepMs,
-          ...this.#numbersOf(group.cells.get(bucket)),
+          ...numbersOf(group.cells.get(bucket)),
         })),
       }),
     }));
@@ -83,7 +87,7 @@ export class Statistics extends Groups implements Aggregator {
     };
   }
 
-  #numbersOf(cell: Cell = { count: 0 }): Numbers {
+  #numbersOf(cell: Cell): Numbers {
     const { count, distinct, shareCount = 0 } = cell;
     return {
       ...this.#measuresOf(cell),

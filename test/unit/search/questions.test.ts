@@ -92,6 +92,26 @@ describe('on indexed lines', () => {
   });
 });
 
+it('plain statistics do no work in each bucket for distinct counts and shares', () => {
+  function lookupsFor(buckets: number): number {
+    let lookups = 0;
+    const output = new Proxy(
+      { ...STATS, by: ['a', 'b'], timing: { buckets, span: [0, 99] } },
+      {
+        get(target, name) {
+          if (name === 'distinct' || name === 'share') lookups += 1;
+          return target[name];
+        },
+      },
+    );
+    const statistics = new Statistics(output);
+    statistics.take(entryOf('a=1 b=2', 0));
+    assert.equal(statistics.result().groups[0].buckets.length, buckets);
+    return lookups;
+  }
+  assert.equal(lookupsFor(100), lookupsFor(1));
+});
+
 describe('a distinct count', () => {
   function setOf(from: number, to: number): Distinct {
     const set = new Distinct();
