@@ -260,10 +260,11 @@ export const ALERT_MUTANTS = mutantsOf({
   'alerts: a remote match is sent': [MATCHES, 'remoteClusterOf(record.topic)', 'undefined', whole],
   'alerts: an adopted alert keeps a remote cause': [
     ALERT,
-    'cause, content.labels.cluster,',
-    'cause, undefined,',
+    'mayQuote(content.labels.cluster,',
+    'mayQuote(undefined,',
     ledger,
   ],
+  'alerts: remote upstreams are named': [ALERT, 'mayQuote(row.remote, wording) ?', 'true ?', ledger],
   'alerts: a problem that is not urgent alerts': [LEDGER, " && urgencyOf(row) !== 'none'", '', ledger],
   'alerts: a problem that is not urgent keeps an alert alive': [LEDGER, 'excess === 0 && ', '', ledger],
   'alerts: a logger that is cut off gives the matches': [MATCHES, 'linearizable: true, ', '', matches],

@@ -1,6 +1,7 @@
 // The labels and annotations of the alerts.
 import { type TroubleRow, urgencyOf } from '../../contract/trouble.ts';
 import { grouped, oneLine, printableLines } from '../../lib/text.ts';
+import { type Names, selectorOf, termOf } from './selection.ts';
 
 const WORKLOAD_ALERT = 'WorkloadInTrouble';
 export const CUT_ALERT = 'TroubleListCut';
@@ -49,13 +50,13 @@ export interface Wording {
   readonly hasDistinctNames?: boolean;
 }
 
-export type Names = { readonly [Name in 'cluster' | 'namespace' | 'workload']?: string | undefined };
+export type { Names };
 
 /** A row that names its cluster even if the list has only one. */
 export interface Row extends TroubleRow {
   /** The list has only one cluster, so the summary leaves out its name. */
   readonly isOnlyCluster?: true;
-  /** The remote cluster from which its cause comes. */
+  /** The remote cluster from which its log text comes. */
   readonly remote?: string;
 }
 
@@ -134,16 +135,39 @@ function contentOf(labels: Texts, texts: Texts, link: string, { sender, external
 }
 
 /** Routes often match only the namespace, and would give a remote cluster's text to the local team that has the same namespace. */
+const mayQuote = (remote: string | undefined, { remoteCauses = [] }: Wording): boolean =>
+  remote === undefined || remoteCauses.includes(remote) || remoteCauses.includes('*');
+
 function causeOf(cause: string | undefined, remote: string | undefined, wording: Wording): Texts {
-  const { omitsCause, remoteCauses = [] } = wording;
-  const isAllowed = remote === undefined || remoteCauses.includes(remote) || remoteCauses.includes('*');
-  return cause === undefined || omitsCause || !isAllowed ? {} : { cause: clipped(printableLines(cause)) };
+  const isOmitted = cause === undefined || wording.omitsCause || !mayQuote(remote, wording);
+  return isOmitted ? {} : { cause: clipped(printableLines(cause)) };
 }
 
-/** An earlier sender may have had other settings. Until a search shows where the cause is from, any cluster may be a remote one. */
+/** The names of upstreams in a summary. They have no spaces. See search/trouble/upstreams.ts. */
+const UPSTREAMS = /(?<= of requests to ).*?(?=, since |$)/;
+
+/** Leaves only the names in the labels. The query of a row can quote its lines too, so the link selects the whole workload. */
+function withoutLogText({ labels, annotations, generatorURL }: Content): Content {
+  const { cause: _, ...texts } = annotations;
+  if (labels.kind === SEARCH_KIND)
+    return { labels, annotations: texts, ...(generatorURL && { generatorURL }) };
+  const { cluster } = labels;
+  const query = [...(cluster ? [termOf('cluster', cluster)] : []), selectorOf(labels)].join(' AND ');
+  const widened = (link: string): string =>
+    link.replace(/(?<=[?&])q=[^&]*/, () => `${new URLSearchParams({ q: query })}`);
+  const { summary = '', link = '' } = texts;
+  return {
+    labels,
+    annotations: { ...texts, summary: summary.replace(UPSTREAMS, 'certain upstreams'), link: widened(link) },
+    ...(generatorURL && { generatorURL: widened(generatorURL) }),
+  };
+}
+
+/** An earlier sender may have had other settings. Until a search shows where the text is from, any cluster may be a remote one. */
 export function adoptedOf({ startsAt: _, endsAt: __, ...content }: Alert, wording: Wording): Content {
+  if (!mayQuote(content.labels.cluster, wording)) return withoutLogText(content);
   const { cause, ...others } = content.annotations;
-  return { ...content, annotations: { ...others, ...causeOf(cause, content.labels.cluster, wording) } };
+  return { ...content, annotations: { ...others, ...causeOf(cause, undefined, wording) } };
 }
 
 export function workloadAlertOf(row: Row, wording: Wording, nowMs: number): Content {
@@ -161,7 +185,8 @@ export function workloadAlertOf(row: Row, wording: Wording, nowMs: number): Cont
     since: new Date(Math.min(since, example?.time ?? since) - LEAD_MS).toISOString(),
     until: new Date(Math.max(nowMs, example?.time ?? 0) + 1).toISOString(),
   };
-  return contentOf(labels, texts, linkTo(view, wording), wording);
+  const content = contentOf(labels, texts, linkTo(view, wording), wording);
+  return mayQuote(row.remote, wording) ? content : withoutLogText(content);
 }
 
 /** It has the sender as a label, because it has no workload that would keep the alerts of two senders apart. */

@@ -6,7 +6,7 @@ import { messageOf } from '../../errors.ts';
 import { deadlineSignal } from '../../lib/deadline.ts';
 import { selects } from '../../security/index.ts';
 import type { Names, Row } from './alert.ts';
-import { type Selection, termOf } from './selection.ts';
+import { type Selection, selectorOf, termOf } from './selection.ts';
 
 export interface List {
   /** The ongoing problems, the worst first. */
@@ -24,8 +24,6 @@ export interface List {
 const SEARCH_SHARE = 0.8;
 /** A query has up to 4,096 characters and 128 terms. Each workload takes four terms, and the selection gets the rest. */
 const RECHECK_MAX = { workloads: 20, characters: 4000 } as const;
-/** The trouble list names lines by the first of these fields that they have. */
-const NAME_FIELDS = ['workload', 'pod', 'service'];
 
 /** The remote cluster whose lines a topic holds. */
 export const remoteClusterOf = (topic = ''): string | undefined =>
@@ -40,12 +38,6 @@ export async function requireReadable(
   const readable = await client.topics({ signal });
   if (!readable.some(({ name }) => selects(topics, name)))
     throw new Error(`no topic that the token can read matches ${topics.join(', ')}`);
-}
-
-function selectorOf({ namespace, workload }: Names): string {
-  const place = namespace === undefined ? 'NOT namespace:*' : termOf('namespace', namespace);
-  if (workload === undefined) return `(${place})`;
-  return `(${place} AND (${NAME_FIELDS.map((field) => termOf(field, workload)).join(' OR ')}))`;
 }
 
 export class Lists {

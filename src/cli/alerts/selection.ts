@@ -1,7 +1,8 @@
 // Which workloads and lines the sender alerts on.
 import type { TroubleRow } from '../../contract/trouble.ts';
-import type { Names } from './alert.ts';
 import { JOURNAL_LOGGER } from './journal.ts';
+
+export type Names = { readonly [Name in 'cluster' | 'namespace' | 'workload']?: string | undefined };
 
 /** While a node is drained, the loggers and the Consul servers report the member that is missing. */
 const MAINTENANCE_MS = 15 * 60_000;
@@ -9,6 +10,16 @@ const OWN_SUFFIXES = ['', '-consul', '-collector', '-events', '-producer'];
 
 export const termOf = (field: string, value: string): string =>
   `${field}:="${value.replace(/["\\]/g, '\\$&')}"`;
+
+/** The trouble list names lines by the first of these fields that they have. */
+const NAME_FIELDS = ['workload', 'pod', 'service'];
+
+/** Selects the lines of a workload in all clusters. */
+export function selectorOf({ namespace, workload }: Names): string {
+  const place = namespace === undefined ? 'NOT namespace:*' : termOf('namespace', namespace);
+  if (workload === undefined) return `(${place})`;
+  return `(${place} AND (${NAME_FIELDS.map((field) => termOf(field, workload)).join(' OR ')}))`;
+}
 
 /** A pattern has only the characters of names, and `*`. */
 const expressionOf = (pattern: string): string => `^${pattern.replaceAll('.', '\\.').replace(/\*+/g, '.*')}$`;

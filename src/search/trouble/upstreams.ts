@@ -134,6 +134,7 @@ export const failedUpstreams: Rule = (workload, timeline) => {
       const [request] = lines;
       if (request === undefined || isSlowStart(flood, lines, timeline)) return null;
       const since = yield* beginOf(scans, workload, timeline, flood, { query: term });
+      // The alert sender finds the names by this wording, to omit those of a remote cluster.
       const problem = `${grouped(flood.count)}× 5xx, ${percentOf(flood.share)} of requests to ${names.join(', ')}`;
       const cause = ownCauseOf(lines) ?? requestCauseOf(request, lines);
       return { ...draftOf('requests', problem, flood, timeline), term, since, ...cause, mayBeKnown: true };

@@ -275,6 +275,43 @@ test('an adopted alert loses a cause that may be from a remote cluster', () => {
   );
 });
 
+const outageIn = (cluster: string, more = {}) =>
+  row('proxy', 'requests', {
+    cluster,
+    problem: '90× 5xx, 100% of requests to secret-a, since, secret-b:80',
+    query: 'workload:=proxy AND (upstream:="secret-a" OR upstream:="secret-b:80") AND status:[500 TO 599]',
+    cause: 'secret text',
+    ...more,
+  });
+
+test('no field of an alert has log text of a remote cluster, unless that is allowed', () => {
+  const policy = { ...POLICY, externalUrl: 'https://logs.example', remoteCauses: ['twin'] };
+  const alertOf = (cluster, remote?) => workloadAlertOf(outageIn(cluster, { remote }), policy, NOW_MS);
+  const alert = alertOf('prod', 'prod');
+  assert.doesNotMatch(JSON.stringify(alert), /secret/);
+  assert.equal(
+    alert.annotations.summary,
+    'prod/shop/proxy: 90× 5xx, 100% of requests to certain upstreams, since 12:49 UTC',
+  );
+  assert.equal(
+    new URL(alert.generatorURL).searchParams.get('q'),
+    'cluster:="prod" AND (namespace:="shop" AND (workload:="proxy" OR pod:="proxy" OR service:="proxy"))',
+  );
+  for (const { annotations } of [alertOf('twin', 'twin'), alertOf('local')])
+    for (const name of ['summary', 'link', 'cause']) assert.match(annotations[name], /secret/);
+});
+
+test('no field of an adopted alert keeps log text that may be from a remote cluster', () => {
+  const { ledger, rounds } = setUp({ remoteCauses: ['twin'] });
+  const earlier = leftBehind([outageIn('prod'), outageIn('twin')]);
+  ledger.adopt(earlier.map((alert) => ({ ...alert, generatorURL: alert.annotations.link })));
+  rounds(1, null);
+  const [prod, twin] = ledger.outgoing(NOW_MS).firing;
+  assert.doesNotMatch(JSON.stringify(prod), /secret/);
+  assert.match(prod.generatorURL, /proxy.*since=2027/);
+  assert.deepEqual(twin.annotations, earlier[1].annotations);
+});
+
 test('labels are well formed, and a cause is bounded', () => {
   const [{ labels, annotations }] = leftBehind([row('a\ud800', 'crash', { cause: 'x'.repeat(5000) })]);
   assert.deepEqual([labels.workload, annotations.cause.length], ['a\ufffd', 1000]);
