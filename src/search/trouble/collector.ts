@@ -16,6 +16,7 @@ import { ROLLOUTS } from './events.ts';
 import { complaints, errors } from './floods.ts';
 import { followsBoot, losses } from './losses.ts';
 import { ranked, rankOf } from './ranking.ts';
+import { relapses } from './relapses.ts';
 import { failedRequests } from './requests.ts';
 import type { Finding, Suspicion } from './rule.ts';
 import { CutShort, Scans, type Sliced } from './scans.ts';
@@ -28,7 +29,17 @@ import { warnings } from './warnings.ts';
 import { isJob, namesOf, selectorOf, type Workload, Workloads } from './workloads.ts';
 
 /** The worst first. A workload's row is its first finding that goes on, unless a later one is more urgent, or else its first one. */
-const RULES = [crashes, stuck, warnings, losses, failedUpstreams, failedRequests, errors, complaints];
+const RULES = [
+  crashes,
+  stuck,
+  warnings,
+  losses,
+  relapses,
+  failedUpstreams,
+  failedRequests,
+  errors,
+  complaints,
+];
 /** The share of the timeout by which each step must have ended. */
 const DEADLINES = { levels: 0.4, recent: 0.6, earlier: 0.7, lines: 1 } as const;
 const LAG_MS_MAX = MINUTE_MS;

@@ -80,7 +80,12 @@ export async function* probeOf(scans: Scans, workload: Workload, kill: Line): Sl
   return causeOf(probe);
 }
 
-async function* causeOfCrash(scans: Scans, workload: Workload, crash: Line, kill?: Line): Sliced<Cause> {
+export async function* causeOfCrash(
+  scans: Scans,
+  workload: Workload,
+  crash: Line,
+  kill?: Line,
+): Sliced<Cause> {
   if (crash.fields.reason === 'OOMKilled') return causeOf(crash);
   if (kill !== undefined) return yield* probeOf(scans, workload, kill);
   const printed = crashCauseOf(yield* runOf(scans, workload, crash));
@@ -90,7 +95,7 @@ async function* causeOfCrash(scans: Scans, workload: Workload, crash: Line, kill
 /** SIGTERM from outside. */
 const isInterruption = ({ fields }: Line): boolean => fields.exit_code === '143';
 
-function howOf({ text }: Line, isMixed: boolean): string {
+export function howOf({ text }: Line, isMixed: boolean): string {
   const [how, detail] = /(?:exited|ran) (with code -?\d+|out of memory)/.exec(text) ?? [];
   if (how === undefined) return 'crashed';
   return isMixed ? `crashed, the last time ${detail}` : how;

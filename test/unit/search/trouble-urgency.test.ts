@@ -123,6 +123,13 @@ const STORIES: Record<string, Record<string, PodStory>> = {
     'exits once while it starts': app().exits(15, 1).is(10, 'restarting', RESTARTING, 60),
     'exits twice in a moment': app().exits(15, 1).exits(12, 1),
     'exits once, hours after a crash loop': looping(app(), 3 * HOUR, 2 * HOUR).exits(15, 1),
+    'runs out of memory once': app().exits(15, 137, 'OOMKilled'),
+    'runs out of memory once, hours after it exited at its start': app()
+      .exits(5 * HOUR, 1)
+      .exits(15, 137, 'OOMKilled'),
+    'exits for the second time in a day': app()
+      .exits(5 * HOUR, 1)
+      .exits(15, 1),
     'has replicas that exit together': together(...[20, 18, 15].map((ago) => app().exits(ago, 1))),
     'is killed once for its probe': killed(60),
     'crashes while its node boots': app()
@@ -144,6 +151,12 @@ const STORIES: Record<string, Record<string, PodStory>> = {
     'is unready every 20 minutes': flaps(2440, 1240, 40),
     'is a flapping pod without an owner': bare(flaps(280, 160, 40)),
     'runs out of memory every three hours': leaks(180, 6 * HOUR + 15),
+    'runs out of memory every four hours': leaks(240, 8 * HOUR + 60),
+    'runs out of memory every four hours, and is between two kills': leaks(240, 11 * HOUR),
+    'runs out of memory every 20 hours': leaks(1200, 20 * HOUR + 300),
+    'runs out of memory every three days': leaks(72 * 60, 72 * HOUR + 300),
+    'is killed every five hours for its probe': killed(5 * HOUR + 300, 300).is(250, 'ready'),
+    'exits every five hours': app().every(5 * HOUR, 10 * HOUR + 60, 0, (ago, story) => story.exits(ago, 1)),
     'is a CronJob that failed twice': fails(job(), 600, 300),
     'is a CronJob that missed its deadline': job().event(
       60,
@@ -248,6 +261,24 @@ for (const [urgency, stories] of Object.entries(STORIES))
         assert.deepEqual([row.urgency, row.ended], [urgency, undefined], row.problem);
       });
   });
+
+describe('a container that is killed hours apart', () => {
+  it('has all its kills counted', async () => {
+    const row = await rowOf(leaks(240, 11 * HOUR));
+    assert.deepEqual([row.problem, ageOf(row.since)], ['3× ran out of memory', 11 * HOUR]);
+  });
+
+  it('has no alert once its pod is gone, or the kills have stopped', async () => {
+    for (const story of [
+      leaks(240, 11 * HOUR).is(HOUR, 'deleted'),
+      leaks(240, 11 * HOUR).stops(HOUR),
+      leaks(1200, 20 * HOUR + 1800),
+      [21, 17, 13].reduce((all, hours) => all.exits(hours * HOUR, 137, 'OOMKilled'), app()),
+      leaks(240, 300),
+    ])
+      for (const { urgency, problem } of await rowsOf(story)) assert.equal(urgency, 'none', problem);
+  });
+});
 
 describe('a pod that keeps becoming unready', () => {
   it('has one problem, with the failed probe as its cause', async () => {
