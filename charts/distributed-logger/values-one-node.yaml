@@ -5,6 +5,9 @@
 
 logger:
   replicas: 1
+  resources:
+    requests:
+      memory: 256Mi
 
 consul:
   replicas: 1

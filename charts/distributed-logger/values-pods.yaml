@@ -10,6 +10,12 @@ api:
   kubernetesAccess: true
   audit: true
 
+logger:
+  resources:
+    requests:
+      # Indexing pod logs takes more than the default.
+      memory: 256Mi
+
 consul:
   resources:
     requests:

@@ -71,7 +71,7 @@ logger:
     size: 8Gi
     # StorageClass of the volumes. Empty: the cluster default.
     storageClass: ""
-  # Resource requests and limits. The default requests are enough for about 1 GB of logs per day; for 10 GB per day, request 250m and 384Mi. There is no CPU limit, because the other loggers can mistake a throttled logger for a failed one.
+  # Resource requests and limits. For pod logs, request 256Mi at 1 GB per day, and 250m and 384Mi at 10 GB per day. A memory request above the limit is lowered to the limit. There is no CPU limit, because the other loggers can mistake a throttled logger for a failed one.
   resources:
     requests:
       cpu: 150m
@@ -353,7 +353,7 @@ collector:
     pullPolicy: IfNotPresent
   # Additional configuration of the OpenTelemetry Collector, which is merged over the chart's configuration. A list replaces the chart's list instead of extending it.
   extraConfig: {}
-  # Resource requests and limits. The default requests are enough for a node that logs little; for a node with 3 GB of logs per day, request 100m and 128Mi.
+  # Resource requests and limits. The default requests are enough for a node with up to 10 GB of logs per day; for a busier node, request 100m and 128Mi.
   resources:
     requests:
       cpu: 25m

@@ -49,6 +49,20 @@ test('the guide names what both installs request', async () => {
   }
 });
 
+test('a memory limit that fitted the request of 0.10.0 lowers the request, which Kubernetes requires', async () => {
+  for (const [limit, request] of [
+    ['192Mi', '192Mi'],
+    ['250M', '250M'],
+    [220_000_000, 220_000_000],
+    ['1Gi', '256Mi'],
+    [null, '256Mi'],
+  ]) {
+    const values = merged(pods, { logger: { resources: { limits: { memory: limit } } } });
+    const [{ resources }] = get(await render({ values }), 'StatefulSet', NAME).spec.template.spec.containers;
+    assert.deepEqual(resources.requests, { cpu: '150m', memory: request });
+  }
+});
+
 test('the values for one node differ from values-pods.yaml only in the numbers of pods', () => {
   const fewer = { logger: { replicas: 1 }, consul: { replicas: 1 }, producer: { enabled: false } };
   assert.deepEqual(oneNode, merged(pods, fewer));

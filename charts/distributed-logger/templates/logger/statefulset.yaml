@@ -121,7 +121,14 @@ spec:
             timeoutSeconds: 2
             failureThreshold: 3
           resources:
-            {{- toYaml .Values.logger.resources | nindent 12 }}
+            {{- /* A user may have set only the limit, below the request of a values file. Kubernetes would reject that pod. */}}
+            {{- $resources := deepCopy (.Values.logger.resources | default dict) }}
+            {{- $request := ($resources.requests).memory }}
+            {{- $limit := ($resources.limits).memory }}
+            {{- if and $request $limit (gt (include "distributed-logger.bytes" $request | float64) (include "distributed-logger.bytes" $limit | float64)) }}
+            {{- $_ := set $resources.requests "memory" $limit }}
+            {{- end }}
+            {{- toYaml $resources | nindent 12 }}
           securityContext:
             {{- toYaml (.Values.containerSecurityContext | default dict) | nindent 12 }}
           volumeMounts:
