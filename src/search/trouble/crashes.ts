@@ -93,7 +93,7 @@ export async function* causeOfCrash(
 }
 
 /** SIGTERM from outside. */
-const isInterruption = ({ fields }: Line): boolean => fields.exit_code === '143';
+export const isInterruption = ({ fields }: Line): boolean => fields.exit_code === '143';
 
 export function howOf({ text }: Line, isMixed: boolean): string {
   const [how, detail] = /(?:exited|ran) (with code -?\d+|out of memory)/.exec(text) ?? [];

@@ -1,15 +1,16 @@
 // Containers that fail again after running for hours, as with a slow memory leak. The other rules take each failure for a single one.
 import { grouped } from '../../lib/text.ts';
 import { HISTORY_MS, type Period } from '../protocol/types.ts';
-import { causeOfCrash, containerOf, howOf, probeOf } from './crashes.ts';
+import { causeOfCrash, containerOf, howOf, isInterruption, probeOf } from './crashes.ts';
 import { filledIn } from './episodes.ts';
-import { eventsOf, FAILED_RUNS, isProbeKill, LOST_RUNS, STOP_REASONS, stops } from './events.ts';
+import { CRASHES, eventsOf, FAILED_RUNS, isProbeKill, LOST_RUNS, STOP_REASONS, stops } from './events.ts';
 import { LOOP_MS, Series } from './exits.ts';
 import { type Line, POD_ID_FIELD, RUN_FIELD } from './lines.ts';
 import type { Finding, Rule } from './rule.ts';
 import type { Scans, Sliced } from './scans.ts';
 import { States } from './states.ts';
 import { SECOND_MS, sumOf, type Timeline } from './timeline.ts';
+import { GRACE_MS } from './urgency.ts';
 import { isJob, termOf, type Workload } from './workloads.ts';
 
 const FAILURES_READ = 50;
@@ -30,10 +31,25 @@ async function* wasKilledBefore(
   const newest = lines[0] as Line;
   if (lines.some((line) => isKill(line) && newest.timeMs - line.timeMs > LOOP_MS)) return true;
   // Only the number of the run shows the restarts before the period. Their reason is not known.
-  const unexplained = Number(newest.fields[RUN_FIELD]) - (lines.length - 1);
-  if (newest.fields.reason !== 'OOMKilled' || !(unexplained > 0)) return false;
-  const query = [LOST_RUNS, ...containerOf(newest)].join(' AND ');
-  return unexplained > ((yield* scans.timesOf({ workload, query, period }))?.count ?? 0);
+  const runs = Number(newest.fields[RUN_FIELD]) + 1;
+  if (newest.fields.reason !== 'OOMKilled' || !(runs > lines.length)) return false;
+  const query = [CRASHES, ...containerOf(newest)].join(' AND ');
+  return runs > ((yield* scans.timesOf({ workload, query, period }))?.count ?? 0);
+}
+
+/** Leaves out the failures while the node was booting. `lines` are as for `wasKilledBefore`. */
+async function* withoutBoots(
+  scans: Scans,
+  workload: Workload,
+  lines: readonly Line[],
+  period: Period,
+): Sliced<Line[]> {
+  // An init container runs again after a boot, although only the other containers were lost.
+  const query = `${LOST_RUNS} AND ${termOf('pod', lines[0]?.fields.pod ?? '')}`;
+  const losses = yield* scans.newest(FAILURES_READ, { workload, query, period, isWhole: true });
+  return lines.filter(
+    ({ timeMs }) => !losses.some((loss) => timeMs >= loss.timeMs && timeMs - loss.timeMs <= GRACE_MS.boot),
+  );
 }
 
 async function* isPodGone(scans: Scans, workload: Workload, timeline: Timeline, line: Line): Sliced<boolean> {
@@ -57,7 +73,8 @@ async function* findingOfContainer(
   lines: readonly Line[],
   period: Period,
 ): Sliced<Finding | null> {
-  const newest = lines[0] as Line;
+  const [newest] = lines;
+  if (newest === undefined) return null;
   const { urgency, holdsMs, exits, firstMs } = new Series(
     newest.fields,
     lines.map((line) => ({ timeMs: line.timeMs, how: howEndedOf(line) })),
@@ -67,6 +84,8 @@ async function* findingOfContainer(
   const recurs =
     urgency === 'warning' || (isKill(newest) && (yield* wasKilledBefore(scans, workload, lines, period)));
   if (!recurs || (yield* isPodGone(scans, workload, timeline, newest))) return null;
+  const own = yield* withoutBoots(scans, workload, lines, period);
+  if (own.length < lines.length) return yield* findingOfContainer(scans, workload, timeline, own, period);
   const count = exits.length;
   const common = { count, severity: count, urgency: 'warning', since: firstMs, mayBeKnown: true } as const;
   if (isProbeKill(newest)) {
@@ -86,7 +105,7 @@ async function* examine(scans: Scans, workload: Workload, timeline: Timeline): S
   const kills = workload.series.warnings ? yield* newestOf(`${KILLINGS} AND message:probe`) : [];
   const exits = workload.series.crashes ? yield* newestOf(FAILED_RUNS) : [];
   const containers = Map.groupBy(
-    [...kills.filter(isProbeKill), ...exits],
+    [...kills.filter(isProbeKill), ...exits.filter((line) => !isInterruption(line))],
     (line) => `${isProbeKill(line)} ${line.fields[POD_ID_FIELD]} ${containerOf(line)}`,
   );
   for (const lines of containers.values()) {

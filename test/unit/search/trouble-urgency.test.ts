@@ -278,6 +278,25 @@ describe('a container that is killed hours apart', () => {
     ])
       for (const { urgency, problem } of await rowsOf(story)) assert.equal(urgency, 'none', problem);
   });
+
+  const boots = (story: PodStory, ago: number) =>
+    story
+      .exits(ago, 255, 'Unknown')
+      .exits(ago - 40, 1)
+      .is(ago - 90, 'ready');
+
+  it('is not listed for crashes while its node boots, or for SIGTERM', async () => {
+    const ages = [14 * HOUR, 9 * HOUR, 4 * HOUR];
+    assert.deepEqual(await rowsOf(ages.reduce(boots, app())), []);
+    assert.deepEqual(await rowsOf(ages.reduce((story, ago) => story.exits(ago, 143), app())), []);
+  });
+
+  it('has only its own kills counted after a reboot', async () => {
+    const rebooted = () => boots(app(), 9 * HOUR);
+    const kill = (story: PodStory, ago: number) => story.exits(ago, 137, 'OOMKilled');
+    assert.equal((await rowOf([60].reduce(kill, rebooted()))).urgency, 'none');
+    assert.equal((await rowOf([5 * HOUR, 60].reduce(kill, rebooted()))).urgency, 'warning');
+  });
 });
 
 describe('a pod that keeps becoming unready', () => {
