@@ -15,6 +15,7 @@ import { isJob, termOf, type Workload } from './workloads.ts';
 
 const FAILURES_READ = 50;
 const KILLINGS = 'stream:=event AND reason:=Killing';
+export const PROBE_KILLS = `${KILLINGS} AND message:probe`;
 
 const howEndedOf = ({ fields }: Line): string => `${fields.reason} ${fields.exit_code}`;
 /** 137 is the code of SIGKILL. */
@@ -102,8 +103,8 @@ async function* examine(scans: Scans, workload: Workload, timeline: Timeline): S
   const period = { sinceMs: untilMs - HISTORY_MS, untilMs };
   const newestOf = (query: string) => scans.newest(FAILURES_READ, { workload, query, period });
   // A kill for a probe has the better cause, and leaves no failed run if the program then exits with 0.
-  const kills = workload.series.warnings ? yield* newestOf(`${KILLINGS} AND message:probe`) : [];
-  const exits = workload.series.crashes ? yield* newestOf(FAILED_RUNS) : [];
+  const kills = workload.series.probeKills ? yield* newestOf(PROBE_KILLS) : [];
+  const exits = workload.series.failedRuns ? yield* newestOf(FAILED_RUNS) : [];
   const containers = Map.groupBy(
     [...kills.filter(isProbeKill), ...exits.filter((line) => !isInterruption(line))],
     (line) => `${isProbeKill(line)} ${line.fields[POD_ID_FIELD]} ${containerOf(line)}`,
@@ -116,7 +117,7 @@ async function* examine(scans: Scans, workload: Workload, timeline: Timeline): S
 }
 
 /** Whether the counts have a recent failure, or enough pauses between failures that the next one may be yet to come. */
-function mayRecur(counts: Workload['series']['crashes'], timeline: Timeline): boolean {
+export function mayRecur(counts: Workload['series']['crashes'], timeline: Timeline): boolean {
   if (counts === undefined) return false;
   const { untilMs } = timeline.period;
   if (sumOf(counts, timeline.bucketOf(untilMs - LOOP_MS)) > 0) return true;
@@ -130,8 +131,8 @@ function mayRecur(counts: Workload['series']['crashes'], timeline: Timeline): bo
 }
 
 export const relapses: Rule = (workload, timeline) => {
-  const { crashes, warnings } = workload.series;
-  return !isJob(workload) && (mayRecur(crashes, timeline) || mayRecur(warnings, timeline))
+  const { failedRuns, probeKills } = workload.series;
+  return !isJob(workload) && (mayRecur(failedRuns, timeline) || mayRecur(probeKills, timeline))
     ? { isUnlikely: true, examine: (scans) => examine(scans, workload, timeline) }
     : null;
 };

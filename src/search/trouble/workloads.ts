@@ -20,7 +20,10 @@ export type Signal =
   /** Events of failed containers, Kubernetes' warnings, and the states of pods. */
   | 'crashes'
   | 'warnings'
-  | 'states';
+  | 'states'
+  /** Runs that failed and were not lost with their node, and kills for a probe. Counted only where they may recur. */
+  | 'failedRuns'
+  | 'probeKills';
 
 export interface Workload extends Identity {
   /** The partitions that have its lines. */

@@ -1,6 +1,7 @@
 // Which problems deserve an alert, and which exits belong to one problem.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { TROUBLE_PARAMETERS } from '../../../src/contract/trouble.ts';
 import type { PodStory } from '../../support/pod-story.ts';
 import {
   access,
@@ -289,6 +290,17 @@ describe('a container that is killed hours apart', () => {
     const ages = [14 * HOUR, 9 * HOUR, 4 * HOUR];
     assert.deepEqual(await rowsOf(ages.reduce(boots, app())), []);
     assert.deepEqual(await rowsOf(ages.reduce((story, ago) => story.exits(ago, 143), app())), []);
+  });
+
+  it('is not suspected in every workload that had warnings or reboots', async () => {
+    const routine = (story: PodStory, hours: number) =>
+      story
+        .exits(hours * HOUR, 255, 'Unknown')
+        .event(hours * HOUR - 9, 'warn', 'Unhealthy: Readiness probe failed');
+    const stories = Array.from({ length: TROUBLE_PARAMETERS.limit.max + 1 }, (_, at) =>
+      [20, 12, 4].reduce(routine, app(`app${at}`)),
+    );
+    assert.deepEqual(await rowsOf(stories), []);
   });
 
   it('has only its own kills counted after a reboot', async () => {
