@@ -111,7 +111,7 @@ function metricsTable(registry: Registry): string {
 export function renderMetrics(): string {
   return `# Metrics
 
-The loggers, the producer and the alert sender serve these Prometheus metrics at \`GET /metrics\`, together with the standard \`process_*\` and \`nodejs_*\` metrics.
+The loggers, the chart's example producer and the alert sender serve these Prometheus metrics at \`GET /metrics\`, together with the standard \`process_*\` and \`nodejs_*\` metrics.
 [Monitor](../how-to/monitor.md) explains how to collect them. This page is generated from the code (\`npm run docs\`).
 
 ## logger
