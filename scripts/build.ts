@@ -1,7 +1,7 @@
 // `npm run build [DIRECTORY]`: bundles the programs with their dependencies. A logger then loads some 30 files instead of
 // hundreds, and neither the image nor the installed package needs these dependencies (manifest.js).
-import { readFileSync } from 'node:fs';
-import { cp, glob, readFile, rm, writeFile } from 'node:fs/promises';
+import { globSync, readFileSync, statSync } from 'node:fs';
+import { cp, readFile, rm, writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { build, transform } from 'esbuild';
 
@@ -110,14 +110,25 @@ function withConstants(bundled: string): string {
   );
 }
 
-/** Of the packages that contain `files`, with their manifests, which vulnerability scanners read. */
+/**
+ * Copies the manifests of the packages that contain `files`, for vulnerability scanners. Their licenses and notices go into one file,
+ * which has each text once, because many packages share a long one.
+ */
 async function copyLicenses(files: readonly string[]): Promise<void> {
   const packages = new Set(
     files.flatMap((file) => /^.*node_modules\/(@[^/]+\/)?[^/]+/.exec(file)?.[0] ?? []),
   );
-  for (const directory of packages) {
-    const target = join(outdir, 'licenses', directory.replaceAll(/(^.*?|(?<=\/))node_modules\//g, ''));
-    for await (const name of glob('{package.json,[Ll][Ii][Cc][Ee][Nn]*,NOTICE*}', { cwd: directory }))
-      await cp(join(directory, name), join(target, name), { recursive: true });
+  const sourcesByText = new Map<string, string[]>();
+  for (const directory of [...packages].sort()) {
+    const name = directory.replaceAll(/(^.*?|(?<=\/))node_modules\//g, '');
+    await cp(join(directory, 'package.json'), join(outdir, 'licenses', name, 'package.json'));
+    const paths = globSync(['{[Ll][Ii][Cc][Ee][Nn]*,NOTICE*}{,/**}'], { cwd: directory });
+    for (const path of paths.filter((one) => statSync(join(directory, one)).isFile()).sort()) {
+      const text = await readFile(join(directory, path), 'utf8');
+      sourcesByText.set(text, [...(sourcesByText.get(text) ?? []), `${name}/${path}`]);
+    }
   }
+  const rule = '='.repeat(80);
+  const sections = Array.from(sourcesByText, ([text, sources]) => [rule, ...sources, rule, text].join('\n'));
+  await writeFile(join(outdir, 'licenses', 'LICENSES.txt'), sections.join('\n'));
 }
