@@ -168,7 +168,10 @@ describe('the built-in collector', ONLY_BUILTIN, () => {
     await node.write('web', ['one']);
     const collector = await node.collector({ settings: { stateDirectory: blocker } });
     await collector.says(/ENOTDIR.*collector.hostPath cannot be used/);
-    assert.deepEqual(await collector.samples('otelcol_fileconsumer_reading_files'), [1]);
+    // The warning can come before the metrics port is open.
+    const reading = () => collector.samples('otelcol_fileconsumer_reading_files');
+    await eventually('the collector has metrics', async () => (await reading()).length > 0, WAIT_MS);
+    assert.deepEqual(await reading(), [1]);
     await rm(blocker);
     assert.deepEqual(textsOf(await node.storedUpTo('one')), ['one']);
   });
