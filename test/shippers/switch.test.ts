@@ -65,9 +65,16 @@ async function setUp(t) {
       running.start();
     },
     stop: (signal = 'SIGTERM') => running.stop(signal),
-    /** For the Collector. */
-    hasQueued: (records: number) =>
-      reaches(`${records} records are queued`, records, () => sumOf('otelcol_receiver_accepted_log_records')),
+    /** For the Collector. If it is stopped while it still reads a file, it keeps the old position and the lines are repeated. */
+    async hasQueued(records: number) {
+      const accepted = () => sumOf('otelcol_receiver_accepted_log_records');
+      await reaches(`${records} records are queued`, records, accepted);
+      const isIdle = async () => {
+        const counts = await running.samples('otelcol_fileconsumer_reading_files');
+        return counts.length > 0 && counts.every((count) => count === 0);
+      };
+      await eventually('no file is being read', isIdle, WAIT_MS);
+    },
     isDrained: () =>
       eventually(
         'the queue is empty',
