@@ -15,8 +15,8 @@ const ROOT = fileURLToPath(new URL('../../../', import.meta.url));
 /** What commands on the pages use. */
 const LINKED = ['bin', 'docs', 'node_modules', 'package.json', 'scripts', 'src'];
 const SHELL_BLOCK = /^( *)```sh\n([\s\S]*?)^ *```$/gm;
-/** Blocks that need a cluster, or whose work this file or the test of the client's package does. `git checkout` undoes an edit for Skaffold. */
-const SKIPPED = /\b(npm ci|npm start|npm pack|kubectl|kube|helm|skaffold|git checkout|docker|consul acl)\b/;
+/** Blocks that need a cluster, or whose work this file or the test of the client's package does. The edit of printer.ts is for Skaffold. */
+const SKIPPED = /\b(npm ci|npm start|npm pack|kubectl|kube|helm|skaffold|printer\.ts|docker|consul acl)\b/;
 /** Such a program runs until the reader ends it. The next block is for another terminal. */
 const SERVER = /\bdlog serve\b/;
 const BLOCK_TIMEOUT_MS = 300_000;
