@@ -16,7 +16,8 @@ const ROOT = fileURLToPath(new URL('../../../', import.meta.url));
 const LINKED = ['bin', 'docs', 'node_modules', 'package.json', 'scripts', 'src'];
 const SHELL_BLOCK = /^( *)```sh\n([\s\S]*?)^ *```$/gm;
 /** Blocks that need a cluster, or whose work this file or the test of the client's package does. The edit of printer.ts is for Skaffold. */
-const SKIPPED = /\b(npm ci|npm start|npm pack|kubectl|kube|helm|skaffold|printer\.ts|docker|consul acl)\b/;
+const SKIPPED =
+  /\b(npm ci|npm start|npm pack|kind \w+ cluster|kubectl|kube|helm|skaffold|printer\.ts|docker|consul acl)\b/;
 /** Such a program runs until the reader ends it. The next block is for another terminal. */
 const SERVER = /\bdlog serve\b/;
 const BLOCK_TIMEOUT_MS = 300_000;
