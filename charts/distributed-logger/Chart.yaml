@@ -2,8 +2,8 @@ apiVersion: v2
 name: distributed-logger
 description: A small replicated log, with a leader elected through Consul, that keeps every pod's logs searchable under Kubernetes' RBAC
 type: application
-version: 0.11.0
-appVersion: 0.11.0
+version: 0.12.0
+appVersion: 0.12.0
 kubeVersion: ">=1.27.0-0"
 keywords: [log, leader-election, replication, consul]
 annotations:
@@ -13,7 +13,7 @@ annotations:
   # As values.yaml has them; a test compares them.
   artifacthub.io/images: |
     - name: distributed-logger
-      image: distributed-logger:0.11.0
+      image: distributed-logger:0.12.0
     - name: consul
       image: hashicorp/consul:1.22.7
   artifacthub.io/links: |
@@ -24,4 +24,4 @@ annotations:
   # Of this version. CHANGELOG.md lists what to do before an upgrade.
   artifacthub.io/changes: |
     - kind: changed
-      description: The default image is distributed-logger 0.11.0
+      description: The default image is distributed-logger 0.12.0

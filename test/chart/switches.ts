@@ -91,7 +91,7 @@ export const SWITCHES: Readonly<Record<string, Switch>> = {
   'image.repository': {
     value: 'registry.test:5000/log',
     within: 'secure',
-    line: 'image: registry.test:5000/log:0.11.0',
+    line: 'image: registry.test:5000/log:0.12.0',
     changes: [ACL, PRODUCER, TEST, LOGGERS],
   },
   'image.tag': {

@@ -21,6 +21,7 @@ export const RELEASES = [
   '42ef1807',
   'ad96d2f7',
   'ba114533',
+  'b6a11135',
 ] as const;
 export type ReleaseName = (typeof RELEASES)[number];
 
@@ -47,6 +48,8 @@ export interface Release {
 }
 
 const built = new Map<ReleaseName, Promise<string>>();
+
+export const lastRelease = (): Promise<Release> => release('b6a11135');
 
 export async function release(name: ReleaseName): Promise<Release> {
   if (!built.has(name)) built.set(name, build(name));

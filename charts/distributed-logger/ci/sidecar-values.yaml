@@ -6,7 +6,7 @@ logger:
     team: platform
   extraContainers:
     - name: tail
-      image: distributed-logger:0.11.0
+      image: distributed-logger:0.12.0
       args: [dist/cli/main.js, tail, --follow, --json]
       securityContext:
         allowPrivilegeEscalation: false

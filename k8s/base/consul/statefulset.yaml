@@ -7,7 +7,7 @@ metadata:
     app.kubernetes.io/instance: distributed-logger
     app.kubernetes.io/component: consul
     app.kubernetes.io/part-of: distributed-logger
-    app.kubernetes.io/version: "0.11.0"
+    app.kubernetes.io/version: "0.12.0"
   annotations:
     checksum/pod: 870be8da4f5f51cc91f5190d8d7678e370814b3586114b1759e200668cecbba1
 spec:

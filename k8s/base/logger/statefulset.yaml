@@ -7,7 +7,7 @@ metadata:
     app.kubernetes.io/instance: distributed-logger
     app.kubernetes.io/component: logger
     app.kubernetes.io/part-of: distributed-logger
-    app.kubernetes.io/version: "0.11.0"
+    app.kubernetes.io/version: "0.12.0"
   annotations:
     checksum/pod: 5b90b2f99a731aca1cae92712514eb49530fd5c66d34ca6f3fb005abb255b7fa
 spec:
@@ -67,7 +67,7 @@ spec:
               app.kubernetes.io/component: logger
       containers:
         - name: logger
-          image: distributed-logger:0.11.0
+          image: distributed-logger:0.12.0
           imagePullPolicy: IfNotPresent
           args: [dist/logger/main.js]
           envFrom:
