@@ -2,8 +2,8 @@
 
 import { readFileSync, writeFileSync } from 'node:fs';
 import type { Registry } from 'prom-client';
+import { createSenderMetrics } from '../src/alerts/metrics.ts';
 import type { CleanerFigures } from '../src/cleaner/index.ts';
-import { createSenderMetrics } from '../src/cli/alerts/metrics.ts';
 import { loggerSettings, producerSettings, type Setting } from '../src/config.ts';
 import { createInstruments } from '../src/lib/metrics.ts';
 import { createBucketGauges } from '../src/logger/bucket.ts';

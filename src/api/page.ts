@@ -11,6 +11,8 @@ import type { Operation } from './openapi.ts';
 import { OPEN } from './request/rule.ts';
 
 const PAGE = fileURLToPath(new URL('../page/', import.meta.url));
+/** The import map in index.html puts these below /page/ too. */
+const DISPLAY = fileURLToPath(new URL('../display/', import.meta.url));
 /** The page's libraries come from their packages. The import map in index.html has their addresses. */
 const folderOf = (module: string): string => dirname(fileURLToPath(import.meta.resolve(module)));
 const CHARTS = folderOf('uplot/dist/uPlot.esm.js');
@@ -63,13 +65,14 @@ export function pageRoutes(app: FastifyInstance): void {
       // The page itself is served at `/` only.
       allowedPath: (path, _root, { routeOptions }) => FILES.test(path) || routeOptions.url === '/',
     });
-    await page.register(files, {
-      ...SERVING,
-      root: EVENT_PARSER,
-      prefix: '/page/eventsource-parser/',
-      allowedPath: (path) => /^\/[a-z]+\.js$/.test(path),
-      decorateReply: false,
-    });
+    for (const [folder, root] of Object.entries({ display: DISPLAY, 'eventsource-parser': EVENT_PARSER }))
+      await page.register(files, {
+        ...SERVING,
+        root,
+        prefix: `/page/${folder}/`,
+        allowedPath: (path) => /^\/[a-z-]+\.js$/.test(path),
+        decorateReply: false,
+      });
     page.get('/', { config: { operation: HOME } }, async (_request, reply) => {
       await reply.sendFile('index.html', PAGE);
       return reply;

@@ -3,7 +3,6 @@ import { styleText } from 'node:util';
 import type { FoundRecord } from '../client/index.ts';
 import { isRemoteTopic } from '../contract/rbac.ts';
 import type { Level } from '../contract/search.ts';
-import { oneLine, type TextOrBytes } from '../lib/text.ts';
 import {
   asDrawn,
   isPlainLine,
@@ -13,7 +12,8 @@ import {
   withErasures,
   withoutColours,
   writtenName,
-} from '../page/line.js';
+} from '../display/line.js';
+import { oneLine, type TextOrBytes } from '../lib/text.ts';
 import { quantityText } from './numbers.ts';
 import { jsonLine } from './output.ts';
 import { type PrintOptions, printerOf, rowOf } from './record-text.ts';

@@ -2,8 +2,8 @@
 
 import { styleText } from 'node:util';
 import type { FoundRecord, ReadRecord } from '../client/index.ts';
+import { fieldsNamed } from '../display/line.js';
 import { oneLine, type TextOrBytes } from '../lib/text.ts';
-import { fieldsNamed } from '../page/line.js';
 import { jsonLine } from './output.ts';
 
 /** It names its partition if its topic has several. */

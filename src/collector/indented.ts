@@ -1,7 +1,8 @@
 // An indented line usually continues a record, but some programs indent their ordinary lines. The runtime's times tell them apart: the
 // lines of one message are written at once. Frames and data are exempt, since a program may write them piece by piece.
+
+import { LEVEL_NAMES } from '../contract/level-names.ts';
 import { anyCase } from '../lib/any-case.ts';
-import { LEVEL_NAMES } from '../search/fields/levels.ts';
 import type { Line, Time } from './line.ts';
 
 /** The lines of one write are at most this far apart. */

@@ -1,7 +1,8 @@
 // The pieces that the tables and the sidebar share: text with its highlights, the name of a pod, and a value with its count.
+
+import { inOrder, shortPod } from '../display/line.js';
 import { element } from './dom.js';
 import { count } from './format.js';
-import { inOrder, shortPod } from './line.js';
 import { cutsOfMessage } from './shortening.js';
 
 /** @import { Row } from './search.js' */
@@ -25,7 +26,7 @@ export function marked(text, highlights = [], max) {
 
 /**
  * As `marked`, with each cut in an element that the style sheet draws as an ellipsis. Cuts never overlap highlights.
- * @param {import('./line.js').Marked} whole @param {readonly import('./shortening.js').Cut[]} cuts @param {number} max
+ * @param {import('../display/line.js').Marked} whole @param {readonly import('./shortening.js').Cut[]} cuts @param {number} max
  */
 export function shortened({ text, highlights }, cuts, max) {
   const markedPart = (/** @type {number} */ from, /** @type {number} */ to) => {

@@ -1,9 +1,10 @@
 // Suggestions below the query: names of fields, their values, and earlier queries. It is ARIA's combobox: the focus stays in the
 // input, and nothing is inserted unless the user selects it.
+
+import { inOrder } from '../display/line.js';
 import { byId, element } from './dom.js';
 import { escaped, quoted } from './filters.js';
 import { count } from './format.js';
-import { inOrder } from './line.js';
 import { isFilterable } from './navigation.js';
 import { summaryOf } from './search.js';
 

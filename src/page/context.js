@@ -1,8 +1,9 @@
 // The lines before and after a record, from the same source, in a dialog. Its address is that of the record with `&context`.
+
+import { inOrder } from '../display/line.js';
 import { messageOf } from './api.js';
 import { byId, element, fill, onClick, say } from './dom.js';
 import { zone } from './format.js';
-import { inOrder } from './line.js';
 import { currentView } from './navigation.js';
 import { headsOf, layoutOf, rowOf, walkRows } from './row.js';
 import { findContextByTime } from './search.js';

@@ -1,11 +1,11 @@
 // The controls around the matches: topics, query and time, what is wrong with a query, the tabs, and the way to a record by its offset.
 
+import { inOrder } from '../display/line.js';
 import { ALL_CLUSTERS, hasRemoteTopics } from './clusters.js';
 import { remember } from './completion.js';
 import { byId, element, fill, onClick, onSubmit, say } from './dom.js';
 import { groupNamesIn, withPicksLast } from './filters.js';
 import { useUtc } from './format.js';
-import { inOrder } from './line.js';
 import { currentView, go, viewButton } from './navigation.js';
 import { makePeriod, showPeriod, showTimes } from './period.js';
 import { ALL_PODS, addressOf, hasNamespaceTopics, TABS, TOPICS_SHOWN_MAX } from './view.js';

@@ -1,15 +1,16 @@
 // An opened row: its text, fields and source, and on demand its envelope. A structured line is shown as its fields, with its text on demand.
+
+import { inOrder } from '../display/line.js';
 import { marked } from './cells.js';
 import { element } from './dom.js';
 import { momentMs, zone } from './format.js';
-import { inOrder } from './line.js';
 import { copyLink } from './link.js';
 import { filterSigns, findButton, isFilterable } from './navigation.js';
 import { FIELDS_MAX, findContext, LINE_CHARACTERS_MAX } from './search.js';
 import { linesOf, traceAtStart } from './trace.js';
 import { addressOf } from './view.js';
 
-/** @import { Marked } from './line.js' */
+/** @import { Marked } from '../display/line.js' */
 /** @import { Field, Row } from './search.js' */
 
 const VALUE_CHARACTERS = 10_000;

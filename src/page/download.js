@@ -1,9 +1,10 @@
 // Saves the matches as text, NDJSON or CSV, and the tables of patterns and statistics as NDJSON or CSV.
+
+import { fieldsNamed } from '../display/line.js';
 import { messageOf } from './api.js';
 import { CSV_START, csvLine } from './csv.js';
 import { byId, element, onClick, say } from './dom.js';
 import { count } from './format.js';
-import { fieldsNamed } from './line.js';
 import { patternsTable } from './patterns.js';
 import { findRanked, findRows, lineOf } from './search.js';
 import { statisticsTable } from './statistics.js';

@@ -1,7 +1,7 @@
 // The headers that logging libraries print before a message. A row leaves them out, so that it begins with what happened.
-import { STAMP, without } from './line.js';
+import { STAMP, without } from '../display/line.js';
 
-/** @import { Row } from './line.js' */
+/** @import { Row } from '../display/line.js' */
 
 const { raw } = String;
 

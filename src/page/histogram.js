@@ -1,8 +1,9 @@
 // The chart above the matches: counts as stacked bars, or a statistic as lines. Dragging, or the arrow keys and Enter, select a time to
 // zoom into.
+
+import { inOrder } from '../display/line.js';
 import { byId, element, fill, onClick, say, svgElement } from './dom.js';
 import { count, moment, span, tick, zone } from './format.js';
-import { inOrder } from './line.js';
 import { filterButton, go, isFilterable, viewButton } from './navigation.js';
 import { roundUp } from './series.js';
 import { between } from './view.js';

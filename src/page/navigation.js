@@ -1,7 +1,8 @@
 // The present state of the Logs view, and the one way to change it: through the page's address.
+
+import { inOrder } from '../display/line.js';
 import { byId, element } from './dom.js';
 import { quoted, withFilter } from './filters.js';
-import { inOrder } from './line.js';
 import { placeIn, searchOf, viewIn } from './view.js';
 
 /** @import { Filter } from './filters.js' */

@@ -1,4 +1,6 @@
 // The matches grouped by their message, below the changes that the loggers have found.
+
+import { inOrder, withoutColours } from '../display/line.js';
 import { messageOf } from './api.js';
 import { podOf, shortenedLine } from './cells.js';
 import { hasSeveralClusters } from './clusters.js';
@@ -6,7 +8,6 @@ import { shortfallNote, shortfallOf } from './coverage.js';
 import { byId, element, fill, say, svgElement } from './dom.js';
 import { withTerm } from './filters.js';
 import { count, moment, span } from './format.js';
-import { inOrder, withoutColours } from './line.js';
 import { typedQuery, viewButton } from './navigation.js';
 import { wholeSummaryOf } from './search.js';
 import { addressOf } from './view.js';

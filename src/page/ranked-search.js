@@ -1,10 +1,11 @@
 // The rows with the highest or lowest values of a column. Each response of a long search has the best rows so far, and replaces the one
 // before. It has the members of RowSearch, so the Logs view runs either.
+
+import { inOrder } from '../display/line.js';
 import { isFinal, Refused } from './api.js';
 import { isAboutCoverage } from './coverage.js';
 import { sleep } from './dom.js';
 import { count } from './format.js';
-import { inOrder } from './line.js';
 import { findRanked, slim } from './search.js';
 
 /** @import { SearchHint, SearchProgress } from '../contract/search.ts' */

@@ -1,5 +1,5 @@
 // Requests that failed with a 5xx. Access logs have no level, so the rows and the chart mark these by their status.
-import { fieldsNamed } from './line.js';
+import { fieldsNamed } from '../display/line.js';
 
 /** @import { SearchCounts } from '../contract/search.ts' */
 /** @import { Row } from './search.js' */

@@ -1,11 +1,19 @@
 // A record in a table, of the matches or of a context: its time, level and source, and what the program wrote.
+
+import {
+  fieldsNamed,
+  inOrder,
+  otherFields,
+  repeatsText,
+  shortMessage,
+  writtenName,
+} from '../display/line.js';
 import { marked, podOf, shortened } from './cells.js';
 import { hasSeveralClusters, isAllPods } from './clusters.js';
 import { detailsOf } from './details.js';
 import { element } from './dom.js';
 import { count, exactMoment, momentMs } from './format.js';
 import { withoutHeader } from './headers.js';
-import { fieldsNamed, inOrder, otherFields, repeatsText, shortMessage, writtenName } from './line.js';
 import { currentView, toggledColumn, viewButton } from './navigation.js';
 import { failedStatusOf } from './requests.js';
 import { cutsOfIds, cutsOfMessage } from './shortening.js';
@@ -70,7 +78,7 @@ export function headsOf({ hasTopic, hasLevel, source, columns }, titleOf) {
   ];
 }
 
-/** @param {import('./line.js').Row} row */
+/** @param {import('../display/line.js').Row} row */
 function messageOf(row) {
   const lines = foldFrames(shortMessage(row)).slice(0, MESSAGE_LINES + 1);
   const pieces = lines.flatMap(({ folded, ...line }, at) => [

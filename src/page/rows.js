@@ -1,8 +1,9 @@
 // The table of matches, in the order of their events or of a numeric column.
+
+import { fieldsNamed, inOrder } from '../display/line.js';
 import { token } from './api.js';
 import { byId, element, fill, say } from './dom.js';
 import { zone } from './format.js';
-import { fieldsNamed, inOrder } from './line.js';
 import { currentView, viewButton } from './navigation.js';
 import { closeRow, headsOf, layoutOf, rowOf, walkRows } from './row.js';
 import { continues, withTracesUpright } from './trace.js';

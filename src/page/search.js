@@ -1,10 +1,10 @@
 // The search routes of the API (docs/reference/search.md).
 import { createParser } from 'eventsource-parser';
+import { continued, FIRST_STEP_MS } from '../display/continued.js';
+import { asDrawn, isPlainLine, withErasures, withoutCodes, withoutColours } from '../display/line.js';
+import { linesAround } from '../display/pod-lines.js';
 import { call, Refused } from './api.js';
-import { continued, FIRST_STEP_MS } from './continued.js';
 import { sleep } from './dom.js';
-import { asDrawn, isPlainLine, withErasures, withoutCodes, withoutColours } from './line.js';
-import { linesAround } from './pod-lines.js';
 
 /** @import { ContextEnd, RankingEnd, SearchChanges, SearchCounts, SearchEnd, SearchFields, SearchPatterns, SearchProgress, SearchRow, SearchStats, SearchValues } from '../contract/search.ts' */
 /** @import { SearchTrouble } from '../contract/trouble.ts' */
@@ -207,7 +207,7 @@ export async function findContextByTime(place, options) {
   const timeOf = (/** @type {number | undefined} */ ms) =>
     ms === undefined ? null : new Date(ms).toISOString();
   let complete = true;
-  /** @type {import('./pod-lines.js').Find<Row>} */
+  /** @type {import('../display/pod-lines.js').Find<Row>} */
   const find = async function* ({ query: q, order, since, until, limit, cursor = null }) {
     const search = { topic: place.topic, q, sort: 'time', order, since: timeOf(since), until: timeOf(until) };
     const parameters = { ...search, limit, cursor, fields: true, timeout: TIMEOUT };

@@ -1,7 +1,8 @@
 // Turns counts and statistics over time into what the chart draws.
+
+import { distinctErrorOf, shareText } from '../display/shares.js';
 import { shortfallOf } from './coverage.js';
 import { compact, count, measure } from './format.js';
-import { distinctErrorOf, shareText } from './shares.js';
 
 /** @import { SearchCounts, SearchStats } from '../contract/search.ts' */
 /** @import { Filter } from './filters.js' */

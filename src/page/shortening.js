@@ -1,7 +1,7 @@
 // Chooses the parts of a row's text that are drawn as an ellipsis, so that the message is visible behind long ids and names. The row
 // still contains those parts, so a selection copies the whole text.
 
-/** @import { Marked } from './line.js' */
+/** @import { Marked } from '../display/line.js' */
 /** @typedef {{ from: number, to: number, whole: string }} Cut `whole` is the id or name that the cut shortens. */
 
 const { raw } = String;

@@ -1,11 +1,12 @@
 // The sidebar: the sources, and below them the fields of the matches. A field can become a column or a chart, and a value a filter.
 // The names come from a sample of the matches. The counts of an opened field cover all of them.
+
+import { inOrder, isTime } from '../display/line.js';
 import { messageOf } from './api.js';
 import { counted } from './cells.js';
 import { learnFields } from './completion.js';
 import { byId, element, fill, say } from './dom.js';
 import { count } from './format.js';
-import { inOrder, isTime } from './line.js';
 import { currentView, filterSigns, toggledColumn, viewButton } from './navigation.js';
 import { summaryOf, wholeSummaryOf } from './search.js';
 import { clearSources, loadSources, makeSources, showSources } from './sources.js';

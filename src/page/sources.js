@@ -1,11 +1,12 @@
 // Picks clusters, namespaces, workloads and pods. A list's picks are one term of the query. Each list ignores the picks at and below its own level, so
 // that its other values stay in sight, and each count is the number of matches that a click gives.
+
+import { inOrder } from '../display/line.js';
 import { counted } from './cells.js';
 import { hasSeveralClusters } from './clusters.js';
 import { byId, element, fill } from './dom.js';
 import { requiredIn, withoutFilters, withPicks } from './filters.js';
 import { count } from './format.js';
-import { inOrder } from './line.js';
 import { currentView, filterButton, go, isFilterable, typedQuery, viewButton } from './navigation.js';
 import { TIMEOUT_MAX_MS, wholeSummaryOf } from './search.js';
 

@@ -1,15 +1,16 @@
 // What is measured and how it is grouped: the choices above the chart, and the table of statistics.
+
+import { inOrder } from '../display/line.js';
+import { distinctErrorOf, inexactText, shareText } from '../display/shares.js';
 import { shortfallNote } from './coverage.js';
 import { byId, element, fill, say } from './dom.js';
 import { escaped, groupNamesIn, withFilter, withTerm } from './filters.js';
 import { count, measure } from './format.js';
-import { inOrder } from './line.js';
 import { currentView, filterButton, go, isFilterable, typedQuery, viewButton } from './navigation.js';
 import { STATUS_FIELDS } from './requests.js';
 import { offerSorting } from './rows.js';
 import { wholeSummaryOf } from './search.js';
 import { PERCENTILES, parametersFor, statisticIn, titleOf } from './series.js';
-import { distinctErrorOf, inexactText, shareText } from './shares.js';
 
 /** @import { SearchFields, SearchStats } from '../contract/search.ts' */
 /** @import { Loading } from './search.js' */

@@ -1,7 +1,7 @@
 // Stack traces. One that is a single record is folded to its errors. One that was stored as a record per line is put back in order.
-import { hasTime } from './line.js';
+import { hasTime } from '../display/line.js';
 
-/** @import { Marked } from './line.js' */
+/** @import { Marked } from '../display/line.js' */
 /** @import { Row } from './search.js' */
 /** @typedef {Marked & { isFrame: boolean }} TextLine */
 

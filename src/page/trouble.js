@@ -1,15 +1,16 @@
 // The list of the workloads in trouble, and the chart's marks. The loggers decide the rows, so dlog and MCP show the same.
+
+import { inOrder } from '../display/line.js';
+import { groupsByCause } from '../display/trouble-groups.js';
 import { loggerNow, messageOf } from './api.js';
 import { shortenedLine } from './cells.js';
 import { byId, element, fill, onClick, say } from './dom.js';
 import { count, moment, shortMoment } from './format.js';
 import { showMarks } from './histogram.js';
-import { inOrder } from './line.js';
 import { currentView, viewButton } from './navigation.js';
 import { nameOf } from './patterns.js';
 import { isHeld } from './rows.js';
 import { summaryOf } from './search.js';
-import { groupsByCause } from './trouble-groups.js';
 import { keyOf, saveSettings, settings } from './trouble-settings.js';
 import { addressOf, fixedPeriod } from './view.js';
 

@@ -2,7 +2,7 @@
 // and forgets at each match what it has read ahead, which makes a loop over the matches quadratic. This search backtracks, and remembers
 // for the whole text at which positions each branch has been tried.
 import { RE2JS } from 're2js';
-import { ASCII, type Instruction, OP, type Program } from '../search/program.ts';
+import { ASCII, type Instruction, OP, type Program } from '../regexp/program.ts';
 
 const CAPTURE = 3;
 const AT = { lineStart: 1, lineEnd: 2, start: 4, end: 8, wordEdge: 16, noWordEdge: 32 } as const;

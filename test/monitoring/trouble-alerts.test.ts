@@ -1,4 +1,4 @@
-// dlog trouble --alertmanager with a real Alertmanager. test/unit/cli/alerts has the rules by which alerts start and end.
+// dlog trouble --alertmanager with a real Alertmanager. test/unit/alerts has the rules by which alerts start and end.
 import assert from 'node:assert/strict';
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { parse } from 'yaml';
 import { findAlertmanager } from '../../scripts/tools/index.ts';
-import { ROUNDS } from '../../src/cli/alerts/ledger.ts';
+import { ROUNDS } from '../../src/alerts/ledger.ts';
 import { LoggerError } from '../../src/errors.ts';
 import { viewIn } from '../../src/page/view.js';
 import { Searches } from '../../src/search/index.ts';

@@ -1,24 +1,24 @@
 // Faults that make the alert sender end, repeat or lose an alert after a rare failure.
 import { mutantsOf, unit } from './faults.ts';
 
-const ALERT = 'src/cli/alerts/alert.ts';
-const ALERTMANAGER = 'src/cli/alerts/alertmanager.ts';
-const COMMAND = 'src/cli/alerts/command.ts';
-const CREDENTIALS = 'src/cli/alerts/credentials.ts';
-const DELIVERY = 'src/cli/alerts/delivery.ts';
-const JOURNAL = 'src/cli/alerts/journal.ts';
-const LEDGER = 'src/cli/alerts/ledger.ts';
-const LISTS = 'src/cli/alerts/lists.ts';
-const MATCHES = 'src/cli/alerts/matches.ts';
-const SEARCH_ALERTS = 'src/cli/alerts/search-alerts.ts';
-const SEARCHES = 'src/cli/alerts/searches.ts';
-const SELECTION = 'src/cli/alerts/selection.ts';
-const SENDER = 'src/cli/alerts/sender.ts';
+const ALERT = 'src/alerts/alert.ts';
+const ALERTMANAGER = 'src/alerts/alertmanager.ts';
+const COMMAND = 'src/cli/commands/alerts.ts';
+const CREDENTIALS = 'src/cli/commands/alerts-credentials.ts';
+const DELIVERY = 'src/alerts/delivery.ts';
+const JOURNAL = 'src/alerts/journal.ts';
+const LEDGER = 'src/alerts/ledger.ts';
+const LISTS = 'src/alerts/lists.ts';
+const MATCHES = 'src/alerts/matches.ts';
+const SEARCH_ALERTS = 'src/alerts/search-alerts.ts';
+const SEARCHES = 'src/alerts/searches.ts';
+const SELECTION = 'src/alerts/selection.ts';
+const SENDER = 'src/alerts/sender.ts';
 
-const ledger = unit('cli/alerts/ledger');
-const lists = unit('cli/alerts/lists');
-const sender = unit('cli/alerts/sender');
-const searches = unit('cli/alerts/search-alerts');
+const ledger = unit('alerts/ledger');
+const lists = unit('alerts/lists');
+const sender = unit('alerts/sender');
+const searches = unit('alerts/search-alerts');
 const matches = { tests: ['test/integration/cli/search-alerts.test.ts'] };
 const whole = { tests: ['test/integration/cli/alert-sender.test.ts'] };
 

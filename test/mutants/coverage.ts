@@ -11,10 +11,10 @@ const rebuild = unit('search/full-volume');
 
 export const COVERAGE_MUTANTS = mutantsOf({
   'a count that gets no further never ends': [
-    'src/page/continued.js',
+    'src/display/continued.js',
     ' || setbacks > SETBACKS_MAX',
     '',
-    unit('page/continued'),
+    unit('display/continued'),
   ],
   'a count outlasts a given --timeout': [
     'src/cli/arguments.ts',

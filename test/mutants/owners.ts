@@ -197,15 +197,15 @@ export const OWNER_MUTANTS = {
     'true',
   ),
   ...without('events/pods.ts', 'events/twins', '${metadata?.uid}/${run.name}', ['metadata?.uid', 'run.name']),
-  ...without('page/pod-lines.js', 'page/twins', "['cluster', 'namespace', 'pod', 'container']", [
+  ...without('display/pod-lines.js', 'display/twins', "['cluster', 'namespace', 'pod', 'container']", [
     'cluster',
     'namespace',
     'pod',
     'container',
   ]),
   ...without(
-    'page/pod-lines.js',
-    'page/twins',
+    'display/pod-lines.js',
+    'display/twins',
     '[message, String(line ?? value).match(/"(?:object|restart_count)',
     ['message', 'object', 'restart_count'],
   ),

@@ -1,7 +1,7 @@
 // Faults in what makes scans fast and fair, each with the test that must find it. owners.ts has the keys of their caches.
 import { type Faults, mutantsOf, unit } from './faults.ts';
 
-const AUTOMATON = 'src/search/automaton.ts';
+const AUTOMATON = 'src/regexp/automaton.ts';
 const NEEDLES = 'src/search/records/needle-search.ts';
 const SIEVE = 'src/search/records/sieve.ts';
 const SCHEDULER = 'src/search/thread/scheduler.ts';
@@ -21,7 +21,7 @@ const FAULTS: Faults = {
   ],
   'scan: a colour hides a match': [SIEVE, 'page.contains(cell, one)', 'false', sieve],
   'scan: a run lacks the escape before it': [AUTOMATON, 'start - 2', 'start - 1', sieve],
-  'scan: the letter of an escape is in no pair': ['src/search/program.ts', "letters.join('')", "''", sieve],
+  'scan: the letter of an escape is in no pair': ['src/regexp/program.ts', "letters.join('')", "''", sieve],
   'scan: an escape hides a match': [AUTOMATON, 'code === BACKSLASH || ', '', sieve],
   'scan: a match in a name decides its line': [
     'src/search/filter/values.ts',

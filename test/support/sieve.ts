@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { RE2JS } from 're2js';
 import { readHeader } from '../../src/batch/index.ts';
-import { Expression } from '../../src/search/expression.ts';
+import { Expression } from '../../src/regexp/expression.ts';
 import { USUAL_READING } from '../../src/search/fields/reading.ts';
 import { UNSURE, YES } from '../../src/search/filter/match-mask.ts';
 import { queryOf } from '../../src/search/filter/query.ts';

@@ -2,9 +2,9 @@
 import { Option } from '@commander-js/extra-typings';
 import { ClientError, type FoundRecord } from '../../client/index.ts';
 import { gapIn } from '../../contract/search.ts';
+import { type Find, foldEvents, isEvent, takeLines } from '../../display/pod-lines.js';
 import { deadlineSignal } from '../../lib/deadline.ts';
 import { wholeNumber } from '../../lib/option-values.ts';
-import { type Find, foldEvents, isEvent, takeLines } from '../../page/pod-lines.js';
 import type { Given, Invocation } from '../context.ts';
 import { examples, type OptionsOf, type Parent, runs } from '../definition.ts';
 import { CliError } from '../failures.ts';

@@ -2,9 +2,9 @@
 import { InvalidArgumentError } from 'commander';
 import type { SearchStats } from '../../client/index.ts';
 import { LEVELS, SEARCH_PARAMETERS, STATISTICS } from '../../contract/search.ts';
+import { distinctErrorOf, inexactText, shareText } from '../../display/shares.js';
 import { notEmpty, wholeNumber } from '../../lib/option-values.ts';
 import { grouped } from '../../lib/text.ts';
-import { distinctErrorOf, inexactText, shareText } from '../../page/shares.js';
 import type { Given } from '../context.ts';
 import { examples, type OptionsOf, type Parent, runs } from '../definition.ts';
 import { localTime } from '../found-text.ts';

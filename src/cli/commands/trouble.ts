@@ -1,15 +1,15 @@
 // dlog trouble: the workloads that are broken, and why. The loggers decide the rows, so the page and MCP show the same.
 import { ClientError, type SearchPattern, type SearchTrouble, type TroubleRow } from '../../client/index.ts';
 import { TROUBLE_PARAMETERS } from '../../contract/trouble.ts';
+import { groupsByCause, wordingOf } from '../../display/trouble-groups.js';
 import { wholeNumber } from '../../lib/option-values.ts';
 import { grouped } from '../../lib/text.ts';
-import { groupsByCause, wordingOf } from '../../page/trouble-groups.js';
-import { ALERTS_PER_SEVERITY, checkAlertOptions, withAlertOptions } from '../alerts/options.ts';
 import type { Invocation } from '../context.ts';
 import { examples, type OptionsOf, type Parent, runs } from '../definition.ts';
 import { CliError } from '../failures.ts';
 import { localTime } from '../found-text.ts';
 import { jsonLine, line } from '../output.ts';
+import { ALERTS_PER_SEVERITY, checkAlertOptions, withAlertOptions } from './alerts-options.ts';
 import { requestOf } from './counting.ts';
 import { noteHints, type SearchContext, searching, withMatchOptions } from './matching.ts';
 import { inClusters, kubectlQueryOf, labelTermsOf, oneOf } from './pod-query.ts';
@@ -64,7 +64,7 @@ export function addTroubleCommand(dlog: Parent): void {
       if (context.invocation.options.alertmanager === undefined) return await list.act(context);
       const { invocation } = context;
       // Only the sender loads the metrics library.
-      const { sendAlerts } = await import('../alerts/command.ts');
+      const { sendAlerts } = await import('./alerts.ts');
       await sendAlerts(
         context,
         inClusters(workloadsQueryOf(invocation), invocation.options.fromCluster).query,

@@ -1,33 +1,10 @@
 // How programs write a level: as a name, a number or a letter, in a field or at the start of a line.
+import { LEVEL_SPELLINGS, levelTableOf } from '../../contract/level-names.ts';
 import { LEVELS, type Level } from '../../contract/search.ts';
 import { withoutColours } from './colours.ts';
 
-const tableOf = (spellings: Readonly<Record<Level, string>>): ReadonlyMap<string, Level> =>
-  new Map(
-    LEVELS.flatMap((level) =>
-      `${spellings[level]} ${spellings[level].toUpperCase()}`
-        .split(' ')
-        .map((name) => [name, level] as const),
-    ),
-  );
-
-/** The numbers are pino's and bunyan's. */
-const NAMES = tableOf({
-  trace: 'trace 10 trc trce silly finest finer',
-  debug: 'debug 20 dbg dbug debu verbose vrb fine',
-  info: 'info 30 inf information informational notice http',
-  warn: 'warn 40 wrn warning',
-  error: 'error 50 err erro severe',
-  fatal: 'fatal 60 ftl fata critical crit panic dpanic alert emerg emergency',
-});
-
-/** The names that are a level in the text of a line, in lower and upper case. There, a number or `http` is not one. */
-export const LEVEL_NAMES: ReadonlyMap<string, Level> = new Map(
-  [...NAMES].filter(([name]) => !/^(?:\d+|http)$/i.test(name)),
-);
-
 /** These mean a level only at the place where a format has one. The signs are Redis's. */
-const MARKS = tableOf({
+const MARKS = levelTableOf({
   trace: 't v trac',
   debug: 'd d1 d2 d3 d4 d5 . -',
   info: 'i n * log note system',
@@ -42,8 +19,8 @@ const NAME_CHARS_MAX = 32;
 export const levelOf = (text: string): Level | null =>
   text.length > NAME_CHARS_MAX
     ? null
-    : (NAMES.get(text) ??
-      NAMES.get(
+    : (LEVEL_SPELLINGS.get(text) ??
+      LEVEL_SPELLINGS.get(
         withoutColours(text)
           .trim()
           .toLowerCase()

@@ -1,5 +1,5 @@
 // How the lines of a topic are read, as far as its settings decide that.
-import { Expression } from '../expression.ts';
+import { Expression } from '../../regexp/expression.ts';
 import type { ReadingSettings } from '../protocol/types.ts';
 import type { Groups } from './times.ts';
 

@@ -3,7 +3,7 @@
 // A group that no term or statistic names is an extra: if it takes too long on a record, that record stays a match without it.
 import type { SearchHint } from '../../contract/search.ts';
 import { LoggerError } from '../../errors.ts';
-import { Expression } from '../expression.ts';
+import { Expression } from '../../regexp/expression.ts';
 import { type Entry, hidesGroupOf, readerOf } from '../fields/entry.ts';
 import type { Output, SearchRequest } from '../protocol/types.ts';
 import { type Syntax, wantedTermsOf } from '../query/syntax.ts';

@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { createContext, Script } from 'node:vm';
 import { LoggerError } from '../../errors.ts';
 import { queueOf } from '../../memory/queues.ts';
-import { dropPrograms } from '../expression.ts';
+import { dropPrograms } from '../../regexp/expression.ts';
 import type { Entry } from '../fields/entry.ts';
 import { LazyEntry } from '../fields/lazy-entry.ts';
 

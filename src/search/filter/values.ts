@@ -3,7 +3,7 @@ import { RE2JS } from 're2js';
 import { LEVELS } from '../../contract/search.ts';
 import { messageOf } from '../../errors.ts';
 import { expandedChars } from '../../lib/patterns.ts';
-import { Expression } from '../expression.ts';
+import { Expression } from '../../regexp/expression.ts';
 import { levelOf, numberedLevelOf } from '../fields/levels.ts';
 import { NUMBER } from '../query/quantities.ts';
 import { between, networkTest, scaleOf } from '../query/ranges.ts';

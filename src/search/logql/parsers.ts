@@ -1,6 +1,6 @@
 // The parsers of LogQL, which make labels of a line. Unlike fields/json.ts, `| json` needs to know where arrays and objects are.
 import { labelNameOf } from '../../contract/loki.ts';
-import { Expression } from '../expression.ts';
+import { Expression } from '../../regexp/expression.ts';
 import { withoutColours } from '../fields/colours.ts';
 import { closingQuote, FIELDS_MAX, type Fields, NAME_CHARS_MAX, unquoted } from '../fields/json.ts';
 import { addLogfmtFields } from '../fields/logfmt.ts';

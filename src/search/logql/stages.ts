@@ -1,5 +1,5 @@
 // Runs the stages of a pipeline on a row.
-import { Expression } from '../expression.ts';
+import { Expression } from '../../regexp/expression.ts';
 import { withoutColours } from '../fields/colours.ts';
 import { UNLIMITED_STEPS_MAX } from '../filter/pace.ts';
 import { INSTRUCTIONS_MAX, valueTestOf } from '../filter/values.ts';

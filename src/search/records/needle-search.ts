@@ -1,7 +1,7 @@
 // Finds a needle in bytes, in any case.
 import { clockDigitsIn } from '../../batch/columns/page.ts';
 import { BoundedCache } from '../../lib/bounded-cache.ts';
-import { BytePairs, PAIRS_BYTES } from '../byte-pairs.ts';
+import { BytePairs, PAIRS_BYTES } from '../../regexp/byte-pairs.ts';
 
 /** Where the needle next begins, at this position or later, or -1. */
 type Finder = (at: number) => number;

@@ -1,6 +1,6 @@
 // A test of records before they are parsed: all match, none does, or only those can match whose bytes contain certain texts.
 // sieve.ts applies it.
-import type { Expression } from '../expression.ts';
+import type { Expression } from '../../regexp/expression.ts';
 
 /** Printable ASCII in lower case, which the bytes of a matching record contain in some case. */
 export interface Needle {

@@ -2,7 +2,7 @@
 // labels or its headers. Most neighbours have the same labels, so each test keeps its last verdict on them.
 import type { LineLabels } from '../../batch/index.ts';
 import { remembered } from '../../lib/bounded-cache.ts';
-import type { Expression } from '../expression.ts';
+import type { Expression } from '../../regexp/expression.ts';
 import type { Fields } from '../fields/json.ts';
 import { originOf } from '../fields/origin.ts';
 import { mayBeInStored, SEARCHED_BYTES_MAX } from './page.ts';

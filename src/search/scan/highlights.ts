@@ -1,6 +1,6 @@
 // Which parts of a row's texts the terms of a query match. It is an aid for the eye, so a term that would cost too much marks nothing.
 import { RE2JS } from 're2js';
-import { Expression } from '../expression.ts';
+import { Expression } from '../../regexp/expression.ts';
 import { type Entry, namesFor, readerOf } from '../fields/entry.ts';
 import { EXTRACTED, isSourceField, valueIn } from '../fields/source.ts';
 import { queryOf } from '../filter/query.ts';

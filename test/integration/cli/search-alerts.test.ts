@@ -1,9 +1,9 @@
 // Alerts on a search, against a logger's API. test/monitoring/trouble-alerts.test.ts sends them to a real Alertmanager.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Journal } from '../../../src/cli/alerts/journal.ts';
-import { Matches } from '../../../src/cli/alerts/matches.ts';
-import { Selection } from '../../../src/cli/alerts/selection.ts';
+import { Journal } from '../../../src/alerts/journal.ts';
+import { Matches } from '../../../src/alerts/matches.ts';
+import { Selection } from '../../../src/alerts/selection.ts';
 import { LogClient } from '../../../src/client/index.ts';
 import { viewIn } from '../../../src/page/view.js';
 import { Audit } from '../../../src/security/index.ts';

@@ -19,7 +19,7 @@ test('the page and all its files are served by the logger', async (t) => {
   const { imports } = JSON.parse(importMapIn(page.text));
   const seen = new Set<string>();
   for (const link of loaded) await follow(`/${link}`);
-  for (const library of ['uPlot.esm.js', 'eventsource-parser/parse.js'])
+  for (const library of ['uPlot.esm.js', 'eventsource-parser/parse.js', 'display/line.js'])
     assert.ok(seen.has(`/page/${library}`), library);
   const own = readdirSync(PAGE).filter((name) => name !== 'index.html');
   for (const name of own) assert.ok(seen.has(`/page/${name}`), `${name} is used`);
@@ -34,7 +34,12 @@ test('the page and all its files are served by the logger', async (t) => {
     ];
     assert.equal(answer.headers['content-type']?.split(';')[0], type, path);
     for (const [, name = ''] of answer.text.matchAll(/^(?:import|export \{) ?[^;]*? from '([^']+)'/gm))
-      await follow(new URL(imports[name] ?? name, name in imports ? url : url + path).pathname);
+      await follow(mapped(new URL(imports[name] ?? name, name in imports ? url : url + path).pathname));
+  }
+
+  function mapped(path: string): string {
+    const folder = Object.keys(imports).find((key) => key.endsWith('/') && `.${path}`.startsWith(key));
+    return folder ? `.${path}`.replace(folder, imports[folder]).slice(1) : path;
   }
 });
 

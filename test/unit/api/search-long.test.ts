@@ -15,10 +15,10 @@ import {
 import { claimOf, PausedSearches } from '../../../src/api/search/paused.ts';
 import { SearchRun } from '../../../src/api/search/run.ts';
 import { LogClient } from '../../../src/client/index.ts';
+import { continued } from '../../../src/display/continued.js';
 import { LoggerError } from '../../../src/errors.ts';
 import { Arbiters } from '../../../src/memory/arbiter.ts';
 import { LONG_SEARCHES, PAUSED_SEARCHES } from '../../../src/memory/queues.ts';
-import { continued } from '../../../src/page/continued.js';
 import { Tokens } from '../../../src/security/index.ts';
 import { startApi, until } from '../../support/api.ts';
 import { skippingTime } from '../../support/expiry.ts';

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { it } from 'node:test';
-import { Expression } from '../../../src/search/expression.ts';
+import { Expression } from '../../../src/regexp/expression.ts';
 import { entryOf } from '../../../src/search/fields/parse.ts';
 import { limited, paced } from '../../../src/search/filter/pace.ts';
 import { queryOf } from '../../../src/search/filter/query.ts';

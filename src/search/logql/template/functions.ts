@@ -1,6 +1,6 @@
 // The functions of templates: Go's own, and those that Loki adds.
 
-import type { Expression } from '../../expression.ts';
+import type { Expression } from '../../../regexp/expression.ts';
 import { nanosOf, type Row } from '../row.ts';
 import { UNITS } from '../units.ts';
 import type { Meter } from './meter.ts';

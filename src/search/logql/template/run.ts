@@ -1,5 +1,5 @@
 // Runs a parsed template on a row. Each operation is paid for with the meter, so loops and growing texts end with an error.
-import type { Expression } from '../../expression.ts';
+import type { Expression } from '../../../regexp/expression.ts';
 import { type Context, FUNCTIONS, type TemplateFunction } from './functions.ts';
 import { tooCostly } from './meter.ts';
 import type { Branch, Node, Operand } from './parse.ts';

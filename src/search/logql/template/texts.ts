@@ -1,6 +1,6 @@
 // What the functions of templates do with texts. One whose result can be far larger than its arguments asks the meter first.
 import type { Matcher } from 're2js';
-import type { Expression } from '../../expression.ts';
+import type { Expression } from '../../../regexp/expression.ts';
 import type { Meter } from './meter.ts';
 import { fail, type Value } from './values.ts';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { encodeBatch, readHeader } from '../../../../src/batch/index.ts';
-import { Expression } from '../../../../src/search/expression.ts';
+import { Expression } from '../../../../src/regexp/expression.ts';
 import { withoutColours } from '../../../../src/search/fields/colours.ts';
 import { entryOf } from '../../../../src/search/fields/parse.ts';
 import { readingOf, USUAL_READING } from '../../../../src/search/fields/reading.ts';

@@ -1,7 +1,7 @@
 // Decides which alerts fire. An alert ends only on evidence that its problem has ended, and keeps its labels until then.
 // Time is counted in rounds, each of which has one trouble list or a failed search.
-import { TROUBLE_KINDS, type TroubleRow, URGENCIES, urgencyOf } from '../../contract/trouble.ts';
-import { grouped } from '../../lib/text.ts';
+import { TROUBLE_KINDS, type TroubleRow, URGENCIES, urgencyOf } from '../contract/trouble.ts';
+import { grouped } from '../lib/text.ts';
 import {
   type Alert,
   adoptedOf,

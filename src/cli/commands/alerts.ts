@@ -1,6 +1,17 @@
 // dlog trouble --alertmanager: assembles the alert sender, and runs its rounds until it is interrupted.
 import { hash } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
+import {
+  Alertmanager,
+  createSenderMetrics,
+  Journal,
+  Lists,
+  Matches,
+  type Policy,
+  Selection,
+  Sender,
+  type SenderMetrics,
+} from '../../alerts/index.ts';
 import { LogClient } from '../../client/index.ts';
 import { accessOf, Http } from '../../client/internal.ts';
 import { PODS_TOPIC, REMOTE_TOPICS } from '../../contract/rbac.ts';
@@ -11,16 +22,8 @@ import { type Probes, startProbes } from '../../lib/probes.ts';
 import { VERSION } from '../../version.ts';
 import type { CommandContext } from '../context.ts';
 import { CliError } from '../failures.ts';
-import { Alertmanager } from './alertmanager.ts';
-import { authoritiesOf, headersOf, loggerAccessOf } from './credentials.ts';
-import { Journal } from './journal.ts';
-import type { Policy } from './ledger.ts';
-import { Lists } from './lists.ts';
-import { Matches } from './matches.ts';
-import { createSenderMetrics, type SenderMetrics } from './metrics.ts';
-import { ALERTS_PER_SEVERITY, type AlertOptions } from './options.ts';
-import { Selection } from './selection.ts';
-import { Sender } from './sender.ts';
+import { authoritiesOf, headersOf, loggerAccessOf } from './alerts-credentials.ts';
+import { ALERTS_PER_SEVERITY, type AlertOptions } from './alerts-options.ts';
 
 const ROUND_MS = 30_000;
 /** The loggers get this rest even after a slow search. */

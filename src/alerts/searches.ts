@@ -1,7 +1,7 @@
 // Runs the users' searches beside the trouble list. A search that has failed or was slow runs in a second queue, where it delays no other.
-import { ClientError } from '../../client/index.ts';
-import { messageOf } from '../../errors.ts';
-import { bit } from '../../lib/metrics.ts';
+import { ClientError } from '../client/index.ts';
+import { messageOf } from '../errors.ts';
+import { bit } from '../lib/metrics.ts';
 import type { Journal } from './journal.ts';
 import { type Matches, SEARCH_TIMEOUT_MS } from './matches.ts';
 import type { SenderMetrics } from './metrics.ts';

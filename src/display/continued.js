@@ -1,5 +1,5 @@
 // Follows the cursor of a count or statistic to its end. Each answer covers all that was searched so far, and replaces the one before.
-// So a logger that takes over may begin again, and nothing is counted twice. dlog uses this file too, so it needs no browser.
+// So a logger that takes over may begin again, and nothing is counted twice.
 
 /** @typedef {{ complete: boolean, matches: number, searched: number, total: number, cursor?: string }} Tally */
 

@@ -1,10 +1,10 @@
 // Fetches the trouble list for the alert sender.
-import type { LogClient, SearchOptions, SearchTrouble } from '../../client/index.ts';
-import { isRemoteTopic, podPlaceOf, remoteTopicOf } from '../../contract/rbac.ts';
-import { TROUBLE_PARAMETERS } from '../../contract/trouble.ts';
-import { messageOf } from '../../errors.ts';
-import { deadlineSignal } from '../../lib/deadline.ts';
-import { selects } from '../../security/index.ts';
+import type { LogClient, SearchOptions, SearchTrouble } from '../client/index.ts';
+import { isRemoteTopic, podPlaceOf, remoteTopicOf } from '../contract/rbac.ts';
+import { TROUBLE_PARAMETERS } from '../contract/trouble.ts';
+import { messageOf } from '../errors.ts';
+import { deadlineSignal } from '../lib/deadline.ts';
+import { selects } from '../security/index.ts';
 import type { Names, Row } from './alert.ts';
 import { type Selection, selectorOf, termOf } from './selection.ts';
 

@@ -1,6 +1,6 @@
 // Sends the ledgers' alerts to one Alertmanager. It has no queue: a round is skipped while the previous one is still being sent, and
 // each round sends the present state.
-import { messageOf } from '../../errors.ts';
+import { messageOf } from '../errors.ts';
 import type { Alert } from './alert.ts';
 import type { Alertmanager } from './alertmanager.ts';
 import type { Journal } from './journal.ts';

@@ -1,8 +1,8 @@
 // What the page shows of a line, and how it writes one into a file.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { fieldsNamed, inOrder, otherFields, shortMessage, shortPod } from '../../../src/display/line.js';
 import { csvLine } from '../../../src/page/csv.js';
-import { fieldsNamed, inOrder, otherFields, shortMessage, shortPod } from '../../../src/page/line.js';
 import { STATUS_FIELDS, withFailed } from '../../../src/page/requests.js';
 import { plotOfCounts, roundUp } from '../../../src/page/series.js';
 import { REQUEST_STATUS_FIELDS } from '../../../src/search/trouble/requests.ts';

@@ -1,9 +1,9 @@
 // When alerts start and end. test/monitoring/trouble-alerts.test.ts sends them to a real Alertmanager.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { workloadAlertOf } from '../../../../src/cli/alerts/alert.ts';
-import { Ledger, ROUNDS } from '../../../../src/cli/alerts/ledger.ts';
-import { TROUBLE_KINDS } from '../../../../src/contract/trouble.ts';
+import { workloadAlertOf } from '../../../src/alerts/alert.ts';
+import { Ledger, ROUNDS } from '../../../src/alerts/ledger.ts';
+import { TROUBLE_KINDS } from '../../../src/contract/trouble.ts';
 
 const NOW_MS = Date.parse('2027-01-03T12:50:00Z');
 const POLICY = { sender: 'me', topics: ['pods*'], omitsCause: false, kinds: TROUBLE_KINDS, limit: 10 };

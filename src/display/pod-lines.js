@@ -1,6 +1,5 @@
 // Shows a program's lines among the Events of its pod. Events must not displace the lines: they are not counted, and their repeats are
 // folded. They also reach the log by another way than the lines, so only the order of time puts them in their place.
-// dlog uses this file too, so it needs no browser.
 
 /** @import { SearchRow } from '../contract/search.ts' */
 /**

@@ -1,5 +1,5 @@
 // Which workloads and lines the sender alerts on.
-import type { TroubleRow } from '../../contract/trouble.ts';
+import type { TroubleRow } from '../contract/trouble.ts';
 import { JOURNAL_LOGGER } from './journal.ts';
 
 export type Names = { readonly [Name in 'cluster' | 'namespace' | 'workload']?: string | undefined };

@@ -2,12 +2,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
-import { workloadAlertOf } from '../../../../src/cli/alerts/alert.ts';
-import { ROUNDS } from '../../../../src/cli/alerts/ledger.ts';
-import { createSenderMetrics } from '../../../../src/cli/alerts/metrics.ts';
-import { Sender } from '../../../../src/cli/alerts/sender.ts';
-import { ClientError } from '../../../../src/client/index.ts';
-import { TROUBLE_KINDS } from '../../../../src/contract/trouble.ts';
+import { workloadAlertOf } from '../../../src/alerts/alert.ts';
+import { ROUNDS } from '../../../src/alerts/ledger.ts';
+import { createSenderMetrics } from '../../../src/alerts/metrics.ts';
+import { Sender } from '../../../src/alerts/sender.ts';
+import { ClientError } from '../../../src/client/index.ts';
+import { TROUBLE_KINDS } from '../../../src/contract/trouble.ts';
 
 const POLICY = { sender: 'me', topics: ['pods*'], omitsCause: false, kinds: TROUBLE_KINDS, limit: 1 };
 const row = (workload: string) => ({

@@ -1,4 +1,4 @@
-// How shares and estimates of statistics are shown. dlog uses this file too, so it needs no browser.
+// How shares and estimates of statistics are shown.
 
 /** A share from 0 to 1 in percent, with three digits. Only an exact 0 or 1 is shown as such. @param {number} share */
 export function shareText(share) {

@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { test } from 'node:test';
-import { Lists } from '../../../../src/cli/alerts/lists.ts';
-import { Selection } from '../../../../src/cli/alerts/selection.ts';
-import { parseQuery } from '../../../../src/search/query/syntax.ts';
+import { Lists } from '../../../src/alerts/lists.ts';
+import { Selection } from '../../../src/alerts/selection.ts';
+import { parseQuery } from '../../../src/search/query/syntax.ts';
 
 const row = (workload: string, more = {}) => ({
   ...{

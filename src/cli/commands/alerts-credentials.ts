@@ -4,7 +4,7 @@ import type { ClientOptions } from '../../client/index.ts';
 import { messageOf } from '../../errors.ts';
 import type { CommandContext } from '../context.ts';
 import { CliError } from '../failures.ts';
-import type { AlertOptions } from './options.ts';
+import type { AlertOptions } from './alerts-options.ts';
 
 const TOKEN = { pattern: /^[\x21-\x7e]+$/, name: 'one token' };
 const LINE = { pattern: /^.+$/, name: 'one line of text' };

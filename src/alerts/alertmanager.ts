@@ -1,6 +1,6 @@
 // Calls the v2 API of one Alertmanager.
-import { type Http, type HttpRequest, readBody } from '../../client/internal.ts';
-import { deadlineSignal } from '../../lib/deadline.ts';
+import { type Http, type HttpRequest, readBody } from '../client/internal.ts';
+import { deadlineSignal } from '../lib/deadline.ts';
 import { type Alert, SEARCH_KIND, type Texts, TROUBLE_ALERTS } from './alert.ts';
 
 const PATH = '/api/v2/alerts';

@@ -1,14 +1,14 @@
 // The options with which dlog trouble sends its rows to Alertmanager (docs/reference/alerts.md).
 import { type Command, Option, type OptionValues } from '@commander-js/extra-typings';
 import { InvalidArgumentError } from 'commander';
+import type { Search } from '../../alerts/index.ts';
 import { CLUSTER_NAME } from '../../contract/rbac.ts';
 import { TROUBLE_KINDS, type TroubleRow } from '../../contract/trouble.ts';
 import { type HostPort, parseHostPort } from '../../lib/addresses.ts';
 import { baseUrl } from '../../lib/option-values.ts';
-import type { MatchOptions } from '../commands/matching.ts';
 import type { Given } from '../context.ts';
 import { all, listOf, utf8 } from '../option-values.ts';
-import type { Search } from './alert.ts';
+import type { MatchOptions } from './matching.ts';
 
 export const ALERTS_PER_SEVERITY = 500;
 const ALERTMANAGERS_MAX = 16;

@@ -1,6 +1,6 @@
 // Finds the workloads whose lines have reached the threshold of a user's search.
-import type { FoundRecord, LogClient, SearchStats } from '../../client/index.ts';
-import { deadlineSignal } from '../../lib/deadline.ts';
+import type { FoundRecord, LogClient, SearchStats } from '../client/index.ts';
+import { deadlineSignal } from '../lib/deadline.ts';
 import { type Match, type Names, namesOf, type Search, TEXT_CHARS_MAX } from './alert.ts';
 import { remoteClusterOf, requireReadable } from './lists.ts';
 import { type Selection, termOf } from './selection.ts';

@@ -1,7 +1,7 @@
 // The output of the alert sender. It is collected like that of any pod, so it must never look like trouble: the trouble list counts
 // repeated warnings and errors, and notices when steady output stops. Therefore only changes are printed, rarely, and at the level info.
 // The metrics report failures.
-import { jsonLine } from '../../lib/text.ts';
+import { jsonLine } from '../lib/text.ts';
 
 /** The trouble list calls output steady if half of the last 15 minutes have a line. */
 const PRINTS = { max: 6, windowMs: 16 * 60_000 } as const;

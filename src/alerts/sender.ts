@@ -1,7 +1,7 @@
 // One round of the alert sender: fetches the trouble list, starts the users' searches, updates the ledgers, and starts the deliveries.
-import { ClientError } from '../../client/index.ts';
-import { messageOf } from '../../errors.ts';
-import { bit } from '../../lib/metrics.ts';
+import { ClientError } from '../client/index.ts';
+import { messageOf } from '../errors.ts';
+import { bit } from '../lib/metrics.ts';
 import type { Alertmanager } from './alertmanager.ts';
 import { Delivery } from './delivery.ts';
 import type { Journal } from './journal.ts';

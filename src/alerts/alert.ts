@@ -1,6 +1,6 @@
 // The labels and annotations of the alerts.
-import { type TroubleRow, urgencyOf } from '../../contract/trouble.ts';
-import { grouped, oneLine, printableLines } from '../../lib/text.ts';
+import { type TroubleRow, urgencyOf } from '../contract/trouble.ts';
+import { grouped, oneLine, printableLines } from '../lib/text.ts';
 import { type Names, selectorOf, termOf } from './selection.ts';
 
 const WORKLOAD_ALERT = 'WorkloadInTrouble';

@@ -2,11 +2,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
-import { ROUNDS } from '../../../../src/cli/alerts/ledger.ts';
-import { createSenderMetrics } from '../../../../src/cli/alerts/metrics.ts';
-import { SearchAlerts } from '../../../../src/cli/alerts/search-alerts.ts';
-import { Searches } from '../../../../src/cli/alerts/searches.ts';
-import { ClientError } from '../../../../src/client/index.ts';
+import { ROUNDS } from '../../../src/alerts/ledger.ts';
+import { createSenderMetrics } from '../../../src/alerts/metrics.ts';
+import { SearchAlerts } from '../../../src/alerts/search-alerts.ts';
+import { Searches } from '../../../src/alerts/searches.ts';
+import { ClientError } from '../../../src/client/index.ts';
 
 const WORDING = { sender: 'me', topics: ['pods*'], omitsCause: false };
 const searchOf = (name: string) => ({ name, query: 'declined', atLeast: 1, severity: 'warning' });

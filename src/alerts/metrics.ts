@@ -1,5 +1,5 @@
 // All metrics of the alert sender. `npm run docs` makes the table in docs/reference/metrics.md from this file.
-import { type Build, createInstruments } from '../../lib/metrics.ts';
+import { type Build, createInstruments } from '../lib/metrics.ts';
 
 export type SenderMetrics = ReturnType<typeof createSenderMetrics>;
 

@@ -1,5 +1,4 @@
 // What a row shows of a record: its message without the time and level that have columns, and its other fields.
-// dlog logs uses this file too, so it needs no browser.
 
 /** @import { SearchRow } from '../contract/search.ts' */
 /** @typedef {NonNullable<SearchRow['fields']>[number]} Field */
