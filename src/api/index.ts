@@ -2,7 +2,7 @@
 //
 // - server.ts builds the API. A request passes app.ts (hooks), request/access.ts (who may) and a file of routes/. Each route
 //   declares its OpenAPI operation beside its handler.
-// - request/ reads parameters and bodies; reading/ writes records to readers; stream/ takes appends over a WebSocket.
+// - request/ reads parameters and bodies; reading/ writes records to readers.
 // - ingest/ takes lines and OTLP; leader/ redirects or forwards what only the leader may answer.
 // - connections/ and bounds.ts protect the logger from too many or too slow clients.
 // - problems.ts turns every error into an answer, by the table in src/errors.ts.

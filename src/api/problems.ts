@@ -1,6 +1,5 @@
 // Turns every error into an answer: a redirect to the leader, or a problem document (RFC 9457) with the status, code and header fields
 // of the table in src/errors.ts. The error may come from this API, the logger behind it, Fastify, Node's HTTP parser or a bug.
-import type { IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
 import type { FastifyError, FastifyReply, FastifyRequest } from 'fastify';
 import type { Logger } from 'pino';
@@ -39,21 +38,20 @@ export function answerError(
   reply: FastifyReply,
   parts: ProblemParts,
 ): ErrorCode | 'redirected' {
-  const { code, answer } = answerTo(error, request, parts, request.raw);
+  const { code, answer } = answerTo(error, request, parts);
   sendEarly(reply, NOT_LEADING.includes(code) ? closing(answer) : answer, parts);
   return code;
 }
 
 /** The answer to a call that failed, and the code under which the metrics count it. */
-export function answerTo(
+function answerTo(
   error: unknown,
-  { method, url }: { readonly method: string; readonly url: string },
-  { service, log }: Pick<ProblemParts, 'service' | 'log'>,
-  raw?: IncomingMessage,
+  { method, url, raw }: FastifyRequest,
+  { service, log }: ProblemParts,
 ): { code: ErrorCode | 'redirected'; answer: Answer } {
   const leader = redirectTarget(error, service);
-  if (leader !== null && !(raw && isFromOwnPage(raw))) {
-    const api = raw ? urlForClient(leader.api, raw.socket.localAddress, raw.headers.host) : leader.api;
+  if (leader !== null && !isFromOwnPage(raw)) {
+    const api = urlForClient(leader.api, raw.socket.localAddress, raw.headers.host);
     return { code: 'redirected', answer: redirectTo({ ...leader, api }, url) };
   }
   const failure = leader === null ? loggerErrorOf(error) : leadsElsewhere(leader);

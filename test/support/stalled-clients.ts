@@ -29,13 +29,6 @@ function produce(sizeBytes: number, sentBytes: number): Buffer {
   return bytes;
 }
 
-function message(sizeBytes: number): Buffer {
-  // A binary frame with a length of 64 bits, and a mask of zeros.
-  const header = Buffer.from([0x82, 0xff, ...Array(12).fill(0)]);
-  header.writeUInt32BE(sizeBytes, 6);
-  return Buffer.concat([head('GET /api/v1/log/stream', WEBSOCKET), header, allButOne(sizeBytes)]);
-}
-
 /** With the defaults of Kafka's clients. */
 export const fetchOf = (topic: string, fetchOffset: number) => ({
   maxWaitMs: 500,
@@ -55,7 +48,6 @@ export const STALLED_SENDERS = {
       Buffer.from(`${sizeBytes.toString(16)}\r\n`),
       allButOne(sizeBytes),
     ]),
-  stream: message,
   lines: body('/api/v1/lines', 'text/plain'),
   otlp: body('/v1/logs', 'application/x-protobuf'),
   'loki-push': body('/loki/api/v1/push', 'application/json'),

@@ -9,8 +9,8 @@ import { answerShipper, ingest, NO_CONTENT } from '../ingest/ingest.ts';
 import { hasBody } from '../request/body.ts';
 import { essence } from '../request/parameters.ts';
 import { scopeOfTenant } from '../search/scope.ts';
-import { handshakeOf, TAIL_ROUTE } from '../stream/route.ts';
 import { type Answerer, CATEGORIZE } from './answers.ts';
+import { handshakeOf, routeUpgrades, TAIL_ROUTE } from './handshake.ts';
 import { PUSH, READS, TAIL } from './operations.ts';
 import { Parameters, tenantOf } from './parameters.ts';
 import { PushWriter } from './push.ts';
@@ -29,6 +29,7 @@ export function lokiRoutes(app: FastifyInstance, context: ApiContext): void {
   app.post(LOKI_PUSH_ROUTE, { config: { operation: PUSH }, errorHandler }, (request, reply) =>
     push(request, reply, context),
   );
+  routeUpgrades(app.server, context.connections);
   app.get(
     TAIL_ROUTE,
     { config: { operation: TAIL }, errorHandler, exposeHeadRoute: false },

@@ -94,10 +94,7 @@ test('every route is in the document, and nothing else is', async (t) => {
   const documented = operations.map(({ method, path }) => `${method} ${path.replace(/{(\w+)}/g, ':$1')}`);
   assert.ok(routes.length > shown.length);
   // OpenAPI cannot describe a WebSocket.
-  assert.deepEqual(
-    shown.toSorted(),
-    [...documented, 'GET /api/v1/log/stream', 'GET /loki/api/v1/tail'].toSorted(),
-  );
+  assert.deepEqual(shown.toSorted(), [...documented, 'GET /loki/api/v1/tail'].toSorted());
 });
 
 test('every error code is documented under its status, where it can occur', () => {

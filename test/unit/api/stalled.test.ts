@@ -20,7 +20,7 @@ async function apiOf(t: TestContext, options: Parameters<typeof startApi>[1]) {
 
 const TWO_BODIES = { limits: { bodyBytes: MiB }, pending: { maxPendingBytes: 2 * MiB } };
 
-for (const kind of ['body', 'chunked', 'stream', 'lines', 'otlp', 'loki-push'] as const)
+for (const kind of ['body', 'chunked', 'lines', 'otlp', 'loki-push'] as const)
   test(`stalled senders (${kind}) delay no small append, and one gives way to a large one`, async (t) => {
     const api = await apiOf(t, TWO_BODIES);
     {

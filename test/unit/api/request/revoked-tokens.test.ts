@@ -83,10 +83,10 @@ test('the stream of a group outlasts a wider token, and ends when the token lose
   assertProblem(await send(`${root}/topics/a/log?group=team-1`, { headers: USER }), 'forbidden');
 });
 
-test('an idle append stream is closed when its token loses the default topic', async (t) => {
-  const { root, grant } = await start(t, { token: 'user', role: 'produce' });
-  const socket = new WebSocket(`${root}/log/stream`, 'dlog-append.v1', { headers: USER });
+test('an idle live tail is closed when its token loses the topic', async (t) => {
+  const { api, grant } = await start(t, reading());
+  const socket = new WebSocket(`${api.url}/loki/api/v1/tail?topic=b&query={}`, { headers: USER });
   await once(socket, 'open');
-  grant({ token: 'user', role: 'produce', topics: ['a'] });
+  grant(reading({ topics: ['a'] }));
   assert.equal((await once(socket, 'close'))[0], 1008);
 });
