@@ -1,11 +1,10 @@
-// Tests each collector in a namespace of its own, with TLS and tokens. A pod on each node writes numbered lines while the leader
+// Tests the collector in a namespace of its own, with TLS and tokens. A pod on each node writes numbered lines while the leader
 // and a collector are killed, another collector is replaced and a file is rotated. The tests run in order and share one cluster.
 import assert from 'node:assert/strict';
 import { rm } from 'node:fs/promises';
 import { after, before, describe } from 'node:test';
 import { OWN_LINES } from '../../scripts/dashboard/rows.ts';
 import { eventually, isReady, Namespace } from '../support/cluster.ts';
-import { loadCollectorImage } from '../support/kube-images.ts';
 import { signalContainer } from '../support/kube-kill.ts';
 import { KubeSecrets, tlsSecret } from '../support/kube-secrets.ts';
 import { RESTRICTED, SecureStack, secureValues } from '../support/kube-secure-stack.ts';
@@ -79,7 +78,7 @@ function workloads() {
   ];
 }
 
-function collectorSteps(builtin: boolean): void {
+describe('the collector on a cluster', () => {
   let stack: Stack;
   let secrets: KubeSecrets;
   let secure: SecureStack;
@@ -94,13 +93,11 @@ function collectorSteps(builtin: boolean): void {
   });
 
   before(async () => {
-    if (LAB && !builtin) await loadCollectorImage(LAB);
     agents = await Namespace.create('agents');
     shop = await Namespace.create('shop');
     const { api, networkPolicy } = await secureValues();
     const collector = {
       enabled: true,
-      builtin,
       namespace: agents.name,
       includeNamespaces: ['dlog-*', shop.name],
       tokenSecret: { name: 'sender' },
@@ -273,8 +270,7 @@ function collectorSteps(builtin: boolean): void {
       assert.deepEqual(new Set(lines.map((line) => JSON.parse(line).msg)), new Set(written));
       const errors = await search(`pod:=${name} level:error`);
       assert.equal(new Set(errors.map(({ message }) => message)).size, Math.ceil(written.length / 10));
-      console.log(`${name}: ${written.length} lines, ${rows.length - written.length} stored twice`);
-      if (builtin) assert.equal(rows.length, written.length);
+      assert.equal(rows.length, written.length);
     }
   });
 
@@ -299,7 +295,4 @@ function collectorSteps(builtin: boolean): void {
     );
     assert.deepEqual(await search(`${ofLoggers} (message:/^Received / OR event:not-printed)`), []);
   });
-}
-
-describe('the built-in collector on a cluster', () => collectorSteps(true));
-describe('the OpenTelemetry Collector on a cluster', () => collectorSteps(false));
+});

@@ -1,11 +1,11 @@
-// A release of d274a71d that has collected lines is switched to values-pods.yaml. The steps run in order and share that installation.
+// An open install of the last release that has collected lines is switched to values-pods.yaml. The steps run in order and share that installation.
 import assert from 'node:assert/strict';
 import { rm } from 'node:fs/promises';
 import { after, before, describe } from 'node:test';
 import { runCli } from '../support/cli.ts';
 import { eventually, Namespace } from '../support/cluster.ts';
 import { BUCKET_SECRET, S3_HOST } from '../support/kube-bucket.ts';
-import { loadCollectorImage, loadReleaseImage } from '../support/kube-images.ts';
+import { loadReleaseImage } from '../support/kube-images.ts';
 import {
   API_PORT,
   CHART,
@@ -17,7 +17,7 @@ import {
   Stack,
 } from '../support/kube-stack.ts';
 import { storySteps } from '../support/kube-story.ts';
-import { release } from '../support/releases.ts';
+import { lastRelease } from '../support/releases.ts';
 import { S3Server } from '../support/s3-server.ts';
 import { assertClosedDoors } from './pods/doors.ts';
 import { HOST_PATH, readerOf, scriptPod, tokenIn } from './pods/install.ts';
@@ -55,8 +55,8 @@ describe('values-pods.yaml', () => {
     eventually('a backup is made', RECOVERY_MS, () => kubectl('exec', `${NAME}-0`, '--', 'dlog', 'backup'));
 
   before(async () => {
-    const released = await release('d274a71d');
-    const [image] = await Promise.all([loadReleaseImage(released), LAB && loadCollectorImage(LAB)]);
+    const released = await lastRelease();
+    const image = await loadReleaseImage(released);
     if (LAB) {
       s3 = await S3Server.startCold(S3_HOST);
       bucket = { url: s3.newUrl(), endpoint: s3.endpoint, secretName: 'bucket' };
@@ -70,7 +70,12 @@ describe('values-pods.yaml', () => {
       kafka: { enabled: true },
       producer: { ...defaults.producer, rate: 1 },
       consul: { ...defaults.consul, replicas: 1 },
-      collector: { enabled: true, hostPath: HOST_PATH, includeNamespaces: ['dlog-*', shop.name, noisy.name] },
+      collector: {
+        enabled: true,
+        builtin: true,
+        hostPath: HOST_PATH,
+        includeNamespaces: ['dlog-*', shop.name, noisy.name],
+      },
     };
     stack = await Stack.install(values, {
       chart: released.chart,
@@ -107,7 +112,7 @@ describe('values-pods.yaml', () => {
   });
 
   step('each namespace gets a topic', async () => {
-    // Lines go to the topic pods until the loggers have agreed on the new format.
+    // Lines go to the topic pods until the loggers have agreed on the topic pattern.
     await reader.found(`pods.${stack.namespace.name}`, '');
     await noisy.apply(web(noisy));
     await shop.apply(

@@ -1,20 +1,17 @@
-// The README's install with the chart's own resources, new and as an upgrade of the last release. The steps of each share its installation.
+// The README's install with the chart's own resources. The steps run in order and share that installation.
 
 import assert from 'node:assert/strict';
 import { readFile, rm } from 'node:fs/promises';
 import { after, before, describe } from 'node:test';
 import { parse } from 'yaml';
-import { send } from '../support/api.ts';
 import { runCli } from '../support/cli.ts';
 import { eventually, Namespace } from '../support/cluster.ts';
-import { loadReleaseImage } from '../support/kube-images.ts';
 import { assertExactlyOnce, numbersOf } from '../support/kube-numbers.ts';
-import { CHART, defaults, NAME, RECOVERY_MS, RELEASE, Stack } from '../support/kube-stack.ts';
+import { CHART, NAME, RECOVERY_MS, RELEASE, Stack } from '../support/kube-stack.ts';
 import { storySteps } from '../support/kube-story.ts';
-import { RELEASES, release } from '../support/releases.ts';
 import { merged } from '../support/values.ts';
-import { accessSteps, reachLeader } from './pods/access.ts';
-import { HOST_PATH, readerOf, scriptPod, tokenIn } from './pods/install.ts';
+import { accessSteps } from './pods/access.ts';
+import { HOST_PATH, readerOf, scriptPod } from './pods/install.ts';
 
 const { LAB } = process.env;
 const LEADER = 'distributed-logger/role=leader';
@@ -27,14 +24,19 @@ const web = ({ name }: Namespace) =>
     `let n = 0; setInterval(() => console.log(JSON.stringify({ msg: 'paid in ${name}', n: n++ })), 500)`,
   );
 
-/** Installs values-pods.yaml of a chart, with two namespaces whose pods print numbers. */
-async function install(chart: string, image: object, more = {}) {
+/** Installs values-pods.yaml, with two namespaces whose pods print numbers. */
+async function install() {
   const [shop, noisy] = [await Namespace.create('shop'), await Namespace.create('noisy')];
   for (const namespace of [shop, noisy]) await namespace.apply(web(namespace));
-  const pods = parse(await readFile(`${chart}/values-pods.yaml`, 'utf8'));
-  const own = { logger: {}, producer: { rate: 5 }, collector: { hostPath: HOST_PATH }, image };
-  const values = merged(merged(pods, own), more);
-  const stack = await Stack.install(values, { chart });
+  const pods = parse(await readFile(`${CHART}/values-pods.yaml`, 'utf8'));
+  // The steps on access also ask Kafka's port.
+  const own = {
+    logger: {},
+    producer: { rate: 5 },
+    collector: { hostPath: HOST_PATH },
+    kafka: { enabled: true },
+  };
+  const stack = await Stack.install(merged(pods, own));
   return { stack, shop, noisy, reader: await readerOf(stack) };
 }
 type Installed = Awaited<ReturnType<typeof install>>;
@@ -85,8 +87,7 @@ describe("the README's install", () => {
   const step = storySteps(() => installed.stack.namespace.diagnose());
 
   before(async () => {
-    // The steps on access also ask Kafka's port.
-    installed = await install(CHART, defaults.image, { kafka: { enabled: true } });
+    installed = await install();
   });
   after(() => uninstall(installed));
 
@@ -157,57 +158,5 @@ describe("the README's install", () => {
       assert.doesNotMatch(text, /of the old team/);
     }
     await reader.found(topic, '"of the old team"');
-  });
-});
-
-async function sendAsCollector({ namespace: logs }: Stack, { name }: Namespace, line: string): Promise<void> {
-  const resource = { attributes: [{ key: 'k8s.namespace.name', value: { stringValue: name } }] };
-  const scopeLogs = [{ logRecords: [{ body: { stringValue: line } }] }];
-  const body = JSON.stringify({ resourceLogs: [{ resource, scopeLogs }] });
-  const headers = {
-    authorization: `Bearer ${await tokenIn(logs, 'generated-collector-token')}`,
-    'content-type': 'application/json',
-    'dlog-topic': 'pods.{namespace}',
-  };
-  await eventually('the line is stored in the topic of its namespace', RECOVERY_MS, async () => {
-    await using leader = await reachLeader(logs);
-    await send(`${leader.url}/v1/logs`, { headers, body });
-    return (await send(`${leader.url}/api/v1/topics/pods.${name}`, { headers })).status === 200 || undefined;
-  });
-}
-
-describe("the README's install of the last release", () => {
-  let installed: Installed;
-  const step = storySteps(() => installed.stack.namespace.diagnose());
-
-  before(async () => {
-    const released = await release(RELEASES.at(-1));
-    // No node runs its collectors, whose image the lab would have to compile. switch.test.ts upgrades running ones.
-    const collector = { nodeSelector: { 'kubernetes.io/os': 'none' }, events: false };
-    const values = { consul: { replicas: 1 }, collector };
-    installed = await install(released.chart, await loadReleaseImage(released), values);
-  });
-  after(() => uninstall(installed));
-
-  step('keeps its lines through an upgrade, and gives a new namespace a topic', async () => {
-    const { stack, shop, reader } = installed;
-    await sendAsCollector(stack, shop, 'before the upgrade');
-    await reader.found(`pods.${shop.name}`, '"before the upgrade"');
-    const { repository, tag } = defaults.image;
-    await stack.upgrade([
-      `--values=${CHART}/values-pods.yaml`,
-      '--set-json=collector.nodeSelector={"kubernetes.io/os":"linux"}',
-      '--set-string',
-      `image.repository=${repository},image.tag=${tag}`,
-      '--wait',
-      '--timeout=5m',
-    ]);
-    await stack.rolledOut();
-    await stack.namespace.kubectl(['rollout', 'status', `daemonset/${NAME}-collector`, '--timeout=5m']);
-    await assertNumbersGoOn(installed);
-    await reader.found(`pods.${shop.name}`, '"before the upgrade"');
-    await using later = await Namespace.create('later');
-    await later.apply(web(later));
-    await reader.found(`pods.${later.name}`, 'pod:=web n:0');
   });
 });

@@ -1,35 +1,22 @@
-// Installs each release with its own image and chart, upgrades it under load with --reuse-values, and rolls back. The producer
-// must keep sending, each number must be in the log once and in order, the loggers must be replaced one at a time and keep
-// their identity. Consul restarts meanwhile, because its pod changes.
+// The README's install of the last release is upgraded, rolled back and upgraded again, while the producer and a pod on each node print
+// numbers. Each number must be stored once and in order. The loggers must be replaced one at a time, and keep their identity.
 import assert from 'node:assert/strict';
-import { after, before, describe, test } from 'node:test';
+import { after, before, describe } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { CONSUL_VERSION } from '../../scripts/tools/index.ts';
-import { eventually } from '../support/cluster.ts';
+import { eventually, Namespace } from '../support/cluster.ts';
 import { loadReleaseImage } from '../support/kube-images.ts';
+import { assertAsPrinted, Lines } from '../support/kube-lines.ts';
 import { assertExactlyOnce, longestGapMs, numbersOf } from '../support/kube-numbers.ts';
-import {
-  CHART,
-  CONSUL,
-  defaults,
-  IMAGE,
-  LOGGERS,
-  RECOVERY_MS,
-  RELEASE,
-  Stack,
-} from '../support/kube-stack.ts';
-import { RELEASES, release } from '../support/releases.ts';
+import { installForPods } from '../support/kube-pods-install.ts';
+import { IMAGE, NAME, RECOVERY_MS, RELEASE, type Stack, UPGRADE } from '../support/kube-stack.ts';
+import { storySteps } from '../support/kube-story.ts';
+import { lastRelease } from '../support/releases.ts';
+import { readerOf, scriptPod } from './pods/install.ts';
 
-const PROGRESS = 40;
+const PROGRESS = 10;
 const WATCH_EVERY_MS = 500;
 const MAJORITY = 2;
-const WAIT = ['--wait', '--timeout', '5m'];
-/** A stopping Consul server of 0.7.0 or 0.9.0 keeps its vote, and one of 0.8.0 gives it up. */
-const WITH_THREE_SERVERS = ['d237e23e', '42ef1807', 'ad96d2f7', 'ba114533'];
-
-interface Pod {
-  readonly spec: { readonly containers: readonly { readonly image: string }[] };
-}
+const WAIT = ['--wait', '--timeout=5m'];
 
 /** Runs helm and waits for the rollout. Resolves with the lowest number of loggers that were ready at any time. */
 async function watched(stack: Stack, args: readonly string[]): Promise<number> {
@@ -41,8 +28,9 @@ async function watched(stack: Stack, args: readonly string[]): Promise<number> {
     }
   })();
   try {
-    await stack.namespace.helm(args);
+    await stack.namespace.helm([...args, ...WAIT]);
     await stack.rolledOut();
+    await stack.namespace.kubectl(['rollout', 'status', `daemonset/${NAME}-collector`, '--timeout=5m']);
   } finally {
     over = true;
     await watch;
@@ -66,58 +54,51 @@ async function stateAt(stack: Stack, number: number) {
     count: assertExactlyOnce(logs),
     rows: logs.get(name) ?? [],
     members: members.map(({ uid }) => uid).sort(),
-    images: (await stack.namespace.pods<Pod>(LOGGERS)).map(({ spec }) => spec.containers[0]?.image),
   };
 }
 
-async function change(stack: Stack, args: readonly string[], image: string): Promise<void> {
-  try {
+describe("the README's install of the last release", () => {
+  const cleanup = new AsyncDisposableStack();
+  let stack: Stack;
+  let lines: Lines;
+  let releasedImage: string;
+  const step = storySteps(() => stack.namespace.diagnose());
+
+  before(async () => {
+    const released = await lastRelease();
+    const image = await loadReleaseImage(released);
+    releasedImage = `${image.repository}:${image.tag}`;
+    const values = { image, logger: { minReadySeconds: 1 }, producer: { rate: 5 } };
+    stack = await installForPods('values-pods.yaml', values, cleanup, { chart: released.chart });
+    lines = await Lines.start(stack, cleanup);
+  });
+  after(() => cleanup.disposeAsync());
+
+  async function change(args: readonly string[], image: string): Promise<void> {
     const before = await stateAt(stack, PROGRESS);
     const fewest = await watched(stack, args);
     assert.ok(fewest >= MAJORITY, `only ${fewest} loggers were ready at a time`);
-    if ((await stack.namespace.pods(CONSUL)).length > 1) await stack.consulWhole();
+    await stack.consulWhole();
     const { count } = await stateAt(stack, 0);
     const now = await stateAt(stack, count + PROGRESS);
-    assert.deepEqual(now.images, [image, image, image]);
     assert.deepEqual(now.rows.slice(0, before.rows.length), before.rows);
     assert.deepEqual(now.members, before.members, 'no logger has set its log aside');
-    const longest = longestGapMs(now.rows.slice(before.rows.length));
-    console.log(
-      `${image}: numbers 1 to ${now.count}, each once and in order; longest time between two: ${longest} ms`,
-    );
-  } catch (error) {
-    await stack.namespace.diagnose();
-    throw error;
+    const pods = await stack.namespace.pods('app.kubernetes.io/component in (logger, collector)');
+    assert.deepEqual(new Set(pods.map(({ spec }) => spec.containers[0].image)), new Set([image]));
+    const counts = await lines.check();
+    const longestGap = longestGapMs(now.rows.slice(before.rows.length));
+    console.log(JSON.stringify({ image, numbers: now.count, longestGapMs: longestGap, lines: counts }));
+    assert.ok(counts.inOrder > 0);
+    assertAsPrinted(counts);
   }
-}
 
-for (const name of RELEASES)
-  describe(`an installation of ${name} under load`, () => {
-    let stack: Stack;
-    let releasedImage: string;
-    before(async () => {
-      const released = await release(name);
-      const image = await loadReleaseImage(released);
-      releasedImage = `${image.repository}:${image.tag}`;
-      const replicas = WITH_THREE_SERVERS.includes(name) ? 3 : 1;
-      const consul = { ...defaults.consul, replicas, image: { tag: CONSUL_VERSION } };
-      stack = await Stack.install({ image, consul }, { chart: released.chart });
-    });
-    after(async () => {
-      await stack?.[Symbol.asyncDispose]();
-    });
+  step('is upgraded', () => change(UPGRADE, IMAGE));
+  step('is rolled back', () => change(['rollback', RELEASE, '1'], releasedImage));
+  step('is upgraded again', () => change(UPGRADE, IMAGE));
 
-    test('is upgraded with --reuse-values', async () => {
-      const { repository, tag } = defaults.image;
-      const image = ['--set-string', `image.repository=${repository},image.tag=${tag}`];
-      await change(stack, ['upgrade', RELEASE, CHART, '--reuse-values', ...image, ...WAIT], IMAGE);
-      const own = JSON.parse(await stack.namespace.helm(['get', 'values', RELEASE, '--output', 'json']));
-      assert.deepEqual(
-        Object.keys(own).sort(),
-        Object.keys(defaults).sort(),
-        'no default has become a value of the user',
-      );
-    });
-
-    test('is rolled back', () => change(stack, ['rollback', RELEASE, '1', ...WAIT], releasedImage));
+  step('gives a new namespace a topic', async () => {
+    await using later = await Namespace.create('later');
+    await later.apply(scriptPod('web', `console.log('after the upgrade')`));
+    await (await readerOf(stack)).found(`pods.${later.name}`, '"after the upgrade"');
   });
+});

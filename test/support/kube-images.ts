@@ -7,38 +7,35 @@ import { parse } from 'yaml';
 import { buildCollector } from '../../scripts/tools/index.ts';
 import { run } from './cluster.ts';
 import { CHART, IMAGE } from './kube-stack.ts';
-import { RELEASES, type Release, release } from './releases.ts';
+import { lastRelease, type Release } from './releases.ts';
 
 /** In CI, a build gets only the processor time that the tests leave. */
 const BUILD_TIMEOUT_MS = 3_600_000;
-const LAST_RELEASE = RELEASES.at(-1);
+const COLLECTOR_IMAGE = 'otel/opentelemetry-collector-k8s:0.165.0';
 const { LAB, IMAGES_LOADED } = process.env;
 
 /** The image that the chart asks for by default. */
-export async function imageOf(part: 'collector' | 'consul'): Promise<string> {
+export async function imageOf(part: 'consul'): Promise<string> {
   const { repository, tag } = parse(await readFile(`${CHART}/values.yaml`, 'utf8'))[part].image;
   return `${repository}:${tag}`;
 }
 
-/** The lab has no registry, so it gets an OpenTelemetry Collector that is compiled here, under the name that the chart asks for. */
+/** The lab has no registry, so it gets an OpenTelemetry Collector that is compiled here, under the name that the manual and the last release's chart use. */
 export async function loadCollectorImage(lab: string): Promise<void> {
-  const [name, program] = [await imageOf('collector'), await buildCollector()];
+  const program = await buildCollector();
   const directory = await mkdtemp(join(tmpdir(), 'distributed-logger-image-'));
   try {
     const file = join(directory, 'Dockerfile');
     await writeFile(file, 'FROM scratch\nCOPY otelcol /\nUSER 10001\nENTRYPOINT ["/otelcol"]\n');
-    await run(lab, ['image', name, dirname(program), file], { timeoutMs: BUILD_TIMEOUT_MS });
+    await run(lab, ['image', COLLECTOR_IMAGE, dirname(program), file], { timeoutMs: BUILD_TIMEOUT_MS });
   } finally {
     await rm(directory, { recursive: true });
   }
 }
 
-export async function loadReleaseImage({
-  name,
-  directory,
-}: Release): Promise<{ repository: string; tag: string }> {
+export async function loadReleaseImage({ directory }: Release): Promise<{ repository: string; tag: string }> {
   const image = { repository: 'distributed-logger', tag: basename(directory) };
-  if (!IMAGES_LOADED || name !== LAST_RELEASE) await loadImage(`${image.repository}:${image.tag}`, directory);
+  if (!IMAGES_LOADED) await loadImage(`${image.repository}:${image.tag}`, directory);
   return image;
 }
 
@@ -57,7 +54,7 @@ if (import.meta.main) {
   // First, because the others begin with its base images and layers.
   await loadImage(IMAGE, '.');
   await Promise.all([
-    release(LAST_RELEASE).then(loadReleaseImage),
+    lastRelease().then(loadReleaseImage),
     LAB && run(LAB, ['consul-image', await imageOf('consul')], { timeoutMs: BUILD_TIMEOUT_MS }),
   ]);
 }

@@ -41,6 +41,15 @@ export const defaults = {
   consul: { resources: small('64Mi'), persistence: { size: '256Mi' } },
 };
 
+/** The arguments with which Helm upgrades an install of the last release, as docs/how-to/upgrade.md describes. */
+export const UPGRADE = [
+  'upgrade',
+  RELEASE,
+  CHART,
+  '--reset-then-reuse-values',
+  `--set-string=image.repository=${defaults.image.repository},image.tag=${defaults.image.tag}`,
+];
+
 export interface LoggerPod {
   readonly name: string;
   readonly uid: string;

@@ -27,12 +27,10 @@ function withFrames(file: Buffer): Buffer[] {
   return parts;
 }
 
-async function filesIn(folder: string, part = ''): Promise<Buffer[]> {
+async function filesIn(folder: string): Promise<Buffer[]> {
   const entries = await readdir(folder, { recursive: true, withFileTypes: true });
   return Promise.all(
-    entries
-      .filter((entry) => entry.isFile() && entry.parentPath.includes(part))
-      .map(({ parentPath, name }) => readFile(join(parentPath, name))),
+    entries.filter((entry) => entry.isFile()).map(({ parentPath, name }) => readFile(join(parentPath, name))),
   );
 }
 
@@ -45,8 +43,7 @@ async function waitingInQueues(stack: Stack): Promise<Buffer[]> {
   try {
     for (const pid of pids) process.kill(pid, 'SIGSTOP');
     await sleep(FROZEN_MS);
-    // The files of the release's former OpenTelemetry Collector are beside this folder.
-    return await filesIn(HOST_PATH, '/builtin');
+    return await filesIn(HOST_PATH);
   } finally {
     for (const pid of pids) process.kill(pid, 'SIGCONT');
   }

@@ -8,7 +8,7 @@ build_image() {
   build_once
   while read -r base; do
     case $base in
-      *distroless/nodejs* | *node:[0-9]*) make_node_image "$base" ;;
+      *node:[0-9]*) make_node_image "$base" ;;
     esac
   done < <(awk 'toupper($1) == "FROM" { for (i = 2; i <= NF; i++) if ($i !~ /^--/) { print $i; break } }' "$dockerfile")
 
@@ -63,11 +63,11 @@ make_debian_root() {
   mv "$cache/debian.tmp" "$cache/debian"
 }
 
-# make_node_image NAME: such as node:24-slim, or the distroless image of the first release.
+# make_node_image NAME: such as node:24-slim.
 make_node_image() {
   local name=$1 major container root download
   if has_image "$name"; then return 0; fi
-  major=$(sed -E 's/.*(node:|nodejs)([0-9]+).*/\2/' <<<"$name")
+  major=$(sed -E 's/.*node:([0-9]+).*/\1/' <<<"$name")
   make_debian_root
   say "making a stand-in for $name"
   download=$(mktemp -d)
@@ -90,9 +90,6 @@ make_node_image() {
   chroot "$root" useradd -u 65532 nonroot 2>/dev/null || true
   buildah umount "$container" >/dev/null
   buildah config --env PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin --cmd node "$container"
-  if [[ $name == *distroless* ]]; then
-    buildah config --entrypoint '["/nodejs/bin/node"]' --cmd '' --workingdir /home/nonroot "$container"
-  fi
   commit_image "$container" "$name"
   rm -rf "$download"
 }
