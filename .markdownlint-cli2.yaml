@@ -6,8 +6,6 @@ config:
   MD013: false
   # Every version in CHANGELOG.md has the same headings.
   MD024: { siblings_only: true }
-  # An anchor keeps old links to a section working.
-  MD033: { allowed_elements: [a] }
   # Generated tables contain example addresses.
   MD034: false
   # Diagrams and program output have no language.

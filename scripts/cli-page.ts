@@ -167,7 +167,7 @@ go to stderr. With \`--json\`, each line of output is one JSON object:
 | \`history\` | \`{"epochs"}\`, as in the [API](api.md#history) |
 | \`health\` | \`{"healthy", "problems"}\`, with a sentence for each problem |
 | \`version\` | \`{"dlog", "loggers"}\`; a logger has \`id\` and \`version\` |
-| \`members\`, \`members add\`, \`members remove\` | \`{"wanted", "members"}\`, see [Members](api.md#members) |
+| \`members\`, \`members add\`, \`members remove\` | \`{"wanted", "members"}\`, see [Members](api.md#operations) |
 | \`topics\`, \`groups\` | \`{"topics"}\` and \`{"groups"}\`, as in the [API](api.md#topics) |
 | \`topics create\` | \`{"topics"}\`, with the topics that you named |
 | \`topics describe\`, \`topics alter\`, \`groups describe\`, \`groups reset\` | the topic or the group, as in the [API](api.md#topics) |

@@ -14,7 +14,6 @@ export interface Page {
 
 const FENCE = /^ {0,3}(```+|~~~+)/;
 const HEADING = /^#{1,6} +(.+?)(?: +#+)?$/;
-const ANCHOR = /<a id="([^"]+)">/g;
 const LINK = /!?\[(?:[^\]\\]|\\.)*\]\(<?([^)\s>]+)>?(?: "[^"]*")?\)/g;
 const LINKED_IMAGE = /\]\(([^)\s]+)\)/g;
 const INLINE_CODE = /`+([^`]+)`+/g;
@@ -45,7 +44,6 @@ export function parsePage(text: string): Page {
     }
     const heading = HEADING.exec(line)?.[1];
     if (heading !== undefined) addAnchor(anchors, slugOf(heading));
-    for (const [, id] of line.matchAll(ANCHOR)) anchors.add(id as string);
     for (const [, inline] of line.matchAll(INLINE_CODE)) code.push(inline as string);
     const prose = line.replaceAll(INLINE_CODE, '');
     for (const pattern of [LINK, LINKED_IMAGE])
@@ -62,6 +60,3 @@ function addAnchor(anchors: Set<string>, slug: string): void {
   for (let number = 1; anchors.has(name); number++) name = `${slug}-${number}`;
   anchors.add(name);
 }
-
-/** Whether a page only points to the new place of its content. */
-export const isMoved = (text: string): boolean => /^# Moved\n\n.*\n$/.test(text);

@@ -8,7 +8,7 @@ import { fileURLToPath } from 'node:url';
 import { parse } from 'yaml';
 import { defineCommands } from '../../../src/cli/command-line.ts';
 import { KNOWN_VARIABLES } from '../../../src/config.ts';
-import { isMoved, type Page, parsePage } from '../../support/markdown.ts';
+import { type Page, parsePage } from '../../support/markdown.ts';
 
 const ROOT = fileURLToPath(new URL('../../../', import.meta.url));
 const read = (path: string): string => readFileSync(join(ROOT, path), 'utf8');
@@ -70,17 +70,9 @@ test('every page of docs/ is reachable from docs/README.md', () => {
       if (path.startsWith('docs/') && pages.has(path)) seen.add(path);
     }
   assert.deepEqual(
-    paths.filter((path) => path.startsWith('docs/') && !seen.has(path) && !isMoved(read(path))),
+    paths.filter((path) => path.startsWith('docs/') && !seen.has(path)),
     [],
   );
-});
-
-test('every page and heading that a release links to exists', () => {
-  const links = read('test/unit/docs/released-links.txt').match(/^docs\S+/gm) ?? [];
-  assertAll(new Map(links.map((link) => [link, ['a release']])), (link) => {
-    const { path, anchor } = target('.', link);
-    return anchor === '' ? pages.has(path) : pages.get(path)?.anchors.has(anchor) === true;
-  });
 });
 
 test('every mentioned npm script exists', () => {

@@ -2,14 +2,11 @@
 import assert from 'node:assert/strict';
 import { globSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { isMoved } from '../../support/markdown.ts';
 
 const read = (path: string): string => readFileSync(path, 'utf8');
 
 test('there are at most 16 guides', () => {
-  const guides = globSync(['docs/*.md', 'docs/{tutorial,how-to}/*.md'], { exclude: ['docs/README.md'] })
-    .map(read)
-    .filter((text) => !isMoved(text));
+  const guides = globSync(['docs/*.md', 'docs/{tutorial,how-to}/*.md'], { exclude: ['docs/README.md'] });
   assert.ok(guides.length <= 16, `${guides.length} guides`);
 });
 
