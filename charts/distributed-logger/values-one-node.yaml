@@ -28,7 +28,6 @@ api:
 
 collector:
   enabled: true
-  builtin: true
   # If several Kubernetes clusters export to the same Parquet table, give each a different name.
   clusterName: kubernetes
   topicPerNamespace: true

@@ -15,7 +15,6 @@ producer:
 
 collector:
   enabled: true
-  builtin: true
   topicPerNamespace: true
   multiline: true
   events: true

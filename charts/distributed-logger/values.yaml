@@ -9,7 +9,7 @@ global:
   imageRegistry: ""
 
 image:
-  # Repository of the distributed-logger image, which contains the logger, the producer and dlog.
+  # Repository of the distributed-logger image, which contains the logger, the collector, the producer and dlog.
   repository: distributed-logger
   # Image tag or digest (sha256:…). Empty: the appVersion of the chart.
   tag: ""
@@ -289,8 +289,6 @@ producer:
 collector:
   # Run a collector on every node to collect the logs of all pods (see docs/how-to/collect-pod-logs.md). Its namespace must allow the privileged Pod Security Standard.
   enabled: false
-  # Run the built-in collector instead of the OpenTelemetry Collector. With true, the chart keeps the OpenTelemetry Collector if other values suggest that the built-in one might not work, and the output of Helm gives the reason. always: run it even then.
-  builtin: false
   # Existing namespace in which to run the collector. Empty: the namespace of the release.
   namespace: ""
   # Topic for pod logs. The chart creates the topic, and sets its retention.bytes to fit the volumes unless you set that in logger.topics.
@@ -303,21 +301,21 @@ collector:
   includeNamespaces: []
   # Namespaces to exclude from collection. An asterisk matches any characters.
   excludeNamespaces: []
-  # Names of containers to exclude from collection, such as istio-proxy. An asterisk matches any characters. Requires the built-in collector.
+  # Names of containers to exclude from collection, such as istio-proxy. An asterisk matches any characters.
   excludeContainers: []
-  # Drop each line that matches one of these regular expressions (RE2), such as GET /healthz. Requires the built-in collector.
+  # Drop each line that matches one of these regular expressions (RE2), such as GET /healthz.
   excludeLines: []
   # Name of this Kubernetes cluster, which is added to each log line as the label cluster. Empty: no cluster label.
   clusterName: ""
   # In a remote cluster, the URL of the central install, such as https://logs.example.com (see docs/how-to/several-clusters.md). Requires values-remote.yaml. Empty: send to the loggers of this release.
   endpoint: ""
-  # URL of an HTTP proxy through which to reach collector.endpoint, such as http://proxy.example.com:3128. Requires the built-in collector. Empty: connect directly.
+  # URL of an HTTP proxy through which to reach collector.endpoint, such as http://proxy.example.com:3128. Empty: connect directly.
   proxy: ""
   # Join a stack trace from Java, Python, Go, Node.js or .NET with the preceding log line. The collector then holds the newest line of each pod in memory for a second, unless the line is JSON.
   multiline: false
   # Pods whose lines are never joined, as NAMESPACE/POD. An asterisk matches any characters, as in shop/web-*.
   multilineExcludePods: []
-  # Store Kubernetes Events and container failures together with the logs of their namespace and pod. This runs one additional pod, to which extraConfig does not apply.
+  # Store Kubernetes Events and container failures together with the logs of their namespace and pod. This runs one additional pod.
   events: false
   mask:
     # Built-in kinds of secrets to replace with *** before a line leaves its node: passwords, tokens.
@@ -344,16 +342,7 @@ collector:
     name: ""
     # Key of the certificate in the Secret.
     key: ca.crt
-  image:
-    # Repository of the OpenTelemetry Collector image. The contrib distribution also works. The built-in collector runs from the loggers' image instead.
-    repository: otel/opentelemetry-collector-k8s
-    # Tag or digest (sha256:…) of the Collector image. The chart's Collector configuration is written for this version.
-    tag: 0.165.0
-    # Pull policy of the Collector image.
-    pullPolicy: IfNotPresent
-  # Additional configuration of the OpenTelemetry Collector, which is merged over the chart's configuration. A list replaces the chart's list instead of extending it.
-  extraConfig: {}
-  # Resource requests and limits. The default requests are enough for a node with up to 10 GB of logs per day; for a busier node, request 100m and 128Mi.
+  # Resource requests and limits. The default requests are enough for a node with up to 10 GB of logs per day; for a busier node, request 100m and 128Mi. The memory limit must be at least 256Mi.
   resources:
     requests:
       cpu: 25m

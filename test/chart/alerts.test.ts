@@ -197,12 +197,15 @@ test('Prometheus scrapes it, and expects it only if it is enabled', async () => 
   }
 });
 
-test('a sender whose image is pinned to 0.10.0 gets no option that it would exit at', async () => {
-  const remoteClusters = { twin: { budgetBytes: '100Mi', sameNamespaces: true } };
-  const present = argumentsOf(await rendered(PODS, { remoteClusters }));
-  const pinned = argumentsOf(await rendered(PODS, { remoteClusters, image: { tag: '0.10.0' } }));
+test('the sender knows its loggers, and sends the causes of a remote cluster with the same namespaces', async () => {
+  const remoteClusters = {
+    twin: { budgetBytes: '100Mi', sameNamespaces: true },
+    other: { budgetBytes: '100Mi' },
+  };
   assert.deepEqual(
-    present.filter((one) => !pinned.includes(one)),
+    argumentsOf(await rendered(PODS, { remoteClusters })).filter((one) =>
+      /^--(loggers|remote-cause)=/.test(one),
+    ),
     [`--loggers=logs/${NAME}`, '--remote-cause=twin'],
   );
 });

@@ -1,7 +1,8 @@
-// Which collector the chart chooses, and what it renders for the built-in one. test/shippers runs that configuration.
+// What the chart renders for the collector, and which values it rejects. test/shippers runs that configuration.
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { describe, it } from 'node:test';
+import { RE2JS } from 're2js';
 import { parse } from 'yaml';
 import type { Settings } from '../../src/shipping/settings.ts';
 import { get, onlyContainer } from '../support/manifests.ts';
@@ -16,7 +17,7 @@ const valuesIn = async (file: string, collector = {}) =>
     collector,
   });
 const pods = await valuesIn('values-pods.yaml');
-const secure = await valuesIn('values-secure.yaml', { enabled: true, builtin: true });
+const secure = await valuesIn('values-secure.yaml', { enabled: true });
 const remote = await valuesIn('values-remote.yaml', {
   endpoint: 'https://logs.test:8443/central/',
   clusterName: 'prod',
@@ -31,21 +32,11 @@ const settingsOf = async (values: Values): Promise<Settings> =>
   JSON.parse(get(await render({ values }), 'ConfigMap', `${NAME}-collector`).data['config.json']);
 
 describe('the built-in collector in the chart', () => {
-  it('runs from our image alone, with the mounts and privileges of the OpenTelemetry Collector', async () => {
+  it('runs from our image alone', async () => {
     for (const values of [pods, remote]) {
-      const objects = await render({ values });
-      const before = await render({ values: merged(values, { collector: { builtin: false } }) });
-      const names = (all) => all.map(({ kind, metadata }) => `${kind}/${metadata.name}`);
-      assert.deepEqual(names(objects), names(before));
       assert.deepEqual(await conformityProblems(await renderText({ values })), []);
-      for (const [index, pod] of podsOf(objects).entries()) {
-        const old = podsOf(before)[index];
-        const container = onlyContainer(pod);
-        assert.match(container.image, /^distributed-logger:/);
-        assert.deepEqual({ ...pod.spec, containers: [] }, { ...old.spec, containers: [] });
-        for (const field of ['name', 'ports', 'resources', 'securityContext', 'volumeMounts'])
-          assert.deepEqual(container[field], old.spec.containers[0][field], field);
-      }
+      for (const pod of podsOf(await render({ values })))
+        assert.match(onlyContainer(pod).image, /^distributed-logger:/);
     }
   });
 
@@ -98,7 +89,7 @@ describe('the built-in collector in the chart', () => {
   });
 
   it('gets empty settings for values that are unset', async () => {
-    const collector = { enabled: true, builtin: true, flushInterval: '2500ms' };
+    const collector = { enabled: true, flushInterval: '2500ms' };
     const unset = { mask: null, clusterName: null, excludeLines: null, proxy: null, resources: null };
     const settings = await settingsOf({ collector: { ...collector, ...unset } });
     assert.deepEqual(settings, await settingsOf({ collector }));
@@ -141,89 +132,98 @@ describe('the built-in collector in the chart', () => {
   for (const [base, collector, message] of [
     [pods, { excludeLines: ['(?<=a)b'] }, /error parsing regexp/],
     [pods, { excludeLines: ['healthz|'] }, /would drop every line/],
-    [pods, { excludeLines: ['^\\p{Letter}+$'] }, /excludeLines: .* short category/],
-    [pods, { excludeLines: ['(?P<a>x)|(?P<a>y)'] }, /excludeLines: .* repeats a group name/],
     [pods, { mask: { expressions: ['a*'] } }, /matches the empty text/],
     [pods, { queueBytes: '1Mi' }, /collector\.queueBytes is 1Mi/],
     [pods, { proxy: 'http://proxy.test' }, /collector\.proxy needs collector\.endpoint/],
     [remote, { proxy: 'http://user:secret@proxy.test' }, /proxy/],
-    [remote, { builtin: false, proxy: 'http://proxy.test' }, /proxy needs the built-in .*builtin is false/],
-    [pods, { builtin: false, excludeLines: ['a'] }, /excludeLines needs the built-in .*builtin is false/],
-    [pods, { image: { tag: '1' }, excludeContainers: ['a'] }, /excludeContainers needs .*image is changed/],
-    [pods, { builtin: 'always', extraConfig: { a: 1 } }, /always contradicts collector\.extraConfig/],
   ] as const)
     it(`rejects ${JSON.stringify(collector)}`, () =>
       assert.rejects(render({ values: merged(base, { collector }) }), message));
 });
 
-describe('the choice of the collector', () => {
-  /** The reasons in the notes. The release must run the built-in collector exactly if there are none. */
-  async function reasonsFor(values: Values): Promise<string[]> {
-    const settings = Object.entries(values).map(
-      ([name, value]) => `--set-json=${name}=${JSON.stringify(value)}`,
-    );
-    const output = await runHelm(['install', NAME, chartDirectory, '--dry-run=client', ...settings]);
-    const [manifests, notes] = output.split(/^NOTES:$/m);
-    const reasons =
-      /OpenTelemetry Collector instead.*\n((- .*\n)+)/.exec(notes)?.[1].trim().split('\n') ?? [];
-    assert.doesNotMatch(notes, /\n{3}/);
-    assert.equal(manifests.includes('dist/collector/main.js'), reasons.length === 0);
-    assert.equal(manifests.includes('config.json'), reasons.length === 0);
-    return reasons;
-  }
+describe('the collector’s regular expressions', () => {
+  const valuesWith = (expression: string) => [
+    merged(pods, { collector: { excludeLines: [expression] } }),
+    merged(pods, { collector: { mask: { expressions: [expression] } } }),
+  ];
 
-  const armOnly = {
-    nodeAffinity: {
-      requiredDuringSchedulingIgnoredDuringExecution: {
-        nodeSelectorTerms: [
-          { matchExpressions: [{ key: 'kubernetes.io/arch', operator: 'In', values: ['arm64'] }] },
-        ],
-      },
-    },
-  };
-  const pullSecrets = { imagePullSecrets: [{ name: 'registry' }] };
-  const profile = { seccompProfile: { type: 'Localhost', localhostProfile: 'otel.json' } };
+  it('pass if the collector can compile them', async () => {
+    const expression = String.raw`(?P<a>\pL)(?P<b>\P{Nd})<a>C:\\pin\(?P<a>\Q\p{Letter}\E\p{Han}[\p{^Greek}]\p{Any}`;
+    RE2JS.compile(expression);
+    for (const values of valuesWith(expression)) await render({ values });
+  });
 
-  for (const [values, reason] of [
-    [{ collector: { extraConfig: { processors: { batch: {} } } } }, /collector\.extraConfig is set/],
-    [{ collector: { image: { repository: 'mirror.test/otel' } } }, /collector\.image is changed/],
-    [{ collector: { image: { tag: '0.166.0' } } }, /collector\.image is changed/],
-    [{ image: { tag: '0.10.0' } }, /image\.tag is 0\.10\.0/],
-    [{ image: { tag: '0.10.0-patched' } }, /image\.tag is 0\.10\.0-patched/],
-    [{ collector: { mask: { expressions: ['(?P<key>a)|(?<key>b)'] } } }, /mask\.expressions has \(\?P<key>/],
-    [{ collector: { mask: { expressions: ['pin=\\p{Letter}+'] } } }, /mask\.expressions has pin=/],
-    [{ image: { pullPolicy: 'Never' } }, /image\.pullPolicy is Never/],
-    [{ collector: { resources: { limits: { memory: '200M' } } } }, /memory is 200M, .* needs 256Mi/],
-    [{ collector: { podSecurityContext: { runAsUser: null } } }, /no runAsUser/],
-    [{ collector: { podSecurityContext: profile } }, /custom seccomp or AppArmor profile/],
-    [{ logger: { nodeSelector: ARM } }, /CPU architecture/],
-    [{ logger: { affinity: armOnly } }, /CPU architecture/],
-    [{ ...pullSecrets, collector: { namespace: 'agents', events: false } }, /imagePullSecrets/],
+  for (const [expression, message] of [
+    ['(?P<key>a)|(?<key>b)', /repeats a group name/],
+    ['pin=\\p{Letter}+', /does not know the class \\p\{Letter\} .* short category/],
+    ['\\P{Uppercase_Letter}', /does not know the class/],
+    ['\\p{greek}', /does not know the class/],
+    ['\\pl', /does not know the class/],
   ] as const)
-    it(`keeps the OpenTelemetry Collector with ${JSON.stringify(values)}`, async () => {
-      const reasons = await reasonsFor(merged(pods, values));
-      assert.equal(reasons.length, 1);
-      assert.match(reasons[0], reason);
+    it(`fail with ${expression}, which only Go accepts`, async () => {
+      assert.throws(() => RE2JS.compile(expression));
+      for (const values of valuesWith(expression)) await assert.rejects(render({ values }), message);
+    });
+});
+
+describe('values from an install with the OpenTelemetry Collector', () => {
+  const image = {
+    repository: 'otel/opentelemetry-collector-k8s',
+    tag: '0.165.0',
+    pullPolicy: 'IfNotPresent',
+  };
+  const extraConfig = { processors: { batch: {} } };
+  const mirrored = { image: { repository: 'mirror.test/otel' } };
+  const small = { resources: { limits: { memory: '200M' } } };
+  const withoutUser = { podSecurityContext: { runAsUser: null } };
+
+  for (const [collector, message] of [
+    [{ builtin: false }, /collector\.builtin=false .* --set collector\.builtin=null/],
+    [{ extraConfig }, /collector\.extraConfig .* docs\/how-to\/shippers\/otel-collector\.yaml/],
+    [{ builtin: 'always', extraConfig }, /collector\.extraConfig=null/],
+    [mirrored, /collector\.image\.repository .* --set collector\.image=null/],
+    [{ builtin: true, image: { ...image, tag: '0.166.0' } }, /collector\.image\.tag selects/],
+    [small, /memory is 200M, .* Raise the limit to 256Mi/],
+    [withoutUser, /Set collector\.podSecurityContext\.runAsUser/],
+  ] as const)
+    it(`fail with the step for ${JSON.stringify(collector)}, unless the collector is off`, async () => {
+      for (const base of [pods, remote])
+        await assert.rejects(render({ values: merged(base, { collector }) }), message);
+      await render({ values: { collector } });
     });
 
+  const profile = { seccompProfile: { type: 'Localhost', localhostProfile: 'otel.json' } };
   for (const values of [
-    {},
-    { global: { imageRegistry: 'mirror.test' }, image: { tag: '0.11.0' }, collector: { image: { tag: '' } } },
+    { collector: { builtin: true, image, extraConfig: {} } },
+    { collector: { builtin: null, image: null, extraConfig: null } },
+    { collector: { image: { tag: '' } } },
+    { collector: { builtin: 'always', ...mirrored, ...small, ...withoutUser } },
     { collector: { resources: { limits: { memory: '256Mi' } } } },
-    { collector: { mask: { expressions: ['(?P<a>\\pL)(?P<b>\\P{Nd})', '<a>C:\\\\pin<a>'] } } },
-    { collector: { podSecurityContext: { seLinuxOptions: { type: 'spc_t' } } } },
-    { logger: { nodeSelector: ARM }, collector: { nodeSelector: ARM } },
-    { logger: { nodeSelector: ARM }, collector: { builtin: 'always' } },
-    { ...pullSecrets, collector: { namespace: 'agents' } },
+    { collector: { ...withoutUser, hostPath: '' } },
+    { collector: { ...withoutUser, containerSecurityContext: { runAsUser: 10001 } } },
+    { collector: { podSecurityContext: profile } },
+    { image: { pullPolicy: 'Never' } },
+    { logger: { nodeSelector: ARM } },
+    { imagePullSecrets: [{ name: 'registry' }], collector: { namespace: 'agents', events: false } },
   ])
-    it(`takes the built-in collector with ${JSON.stringify(values)}`, async () => {
-      assert.deepEqual(await reasonsFor(merged(pods, values)), []);
+    it(`install with ${JSON.stringify(values)}`, async () => {
+      const objects = await render({ values: merged(pods, values) });
+      const { command } = onlyContainer(get(objects, 'DaemonSet', `${NAME}-collector`).spec.template);
+      assert.deepEqual(command, ['node', 'dist/collector/main.js']);
     });
 
-  it('is explained in a remote cluster too, where our image already runs on every node', async () => {
-    assert.deepEqual(await reasonsFor(merged(remote, { image: { pullPolicy: 'Never' } })), []);
-    assert.deepEqual(await reasonsFor(merged(remote, { collector: { image: { tag: '1' } } })), [
-      '- collector.image is changed.',
-    ]);
+  it('are named in the notes if they have no effect', async () => {
+    const unusedIn = async (base: Values, collector: Values) => {
+      const settings = Object.entries(merged(base, { collector })).map(
+        ([name, value]) => `--set-json=${name}=${JSON.stringify(value)}`,
+      );
+      const output = await runHelm(['install', NAME, chartDirectory, '--dry-run=client', ...settings]);
+      const notes = output.split(/^NOTES:$/m)[1];
+      assert.doesNotMatch(notes, /\n{3}/);
+      return /You can remove (.*) from your values/.exec(notes)?.[1];
+    };
+    assert.equal(await unusedIn(pods, {}), undefined);
+    assert.equal(await unusedIn(pods, { builtin: 'always', ...mirrored }), 'collector.image');
+    assert.equal(await unusedIn(remote, { builtin: true, image }), 'collector.builtin and collector.image');
   });
 });

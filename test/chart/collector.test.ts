@@ -3,16 +3,13 @@ import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { describe, it } from 'node:test';
 import { parse } from 'yaml';
-import { COLLECTOR_MODULE } from '../../scripts/tools/index.ts';
 import { BOUNDS } from '../../src/api/bounds.ts';
-import { LEVEL_NAMES } from '../../src/search/fields/levels.ts';
-import { get, onlyContainer, spec, type Workload } from '../support/manifests.ts';
+import { get, spec, type Workload } from '../support/manifests.ts';
 import { chartDirectory, conformityProblems, type Manifest, render, renderText } from '../support/tools.ts';
 import { merged, type Values } from '../support/values.ts';
 
 const NAME = 'distributed-logger';
 const GiB = 2 ** 30;
-const HEARTBEAT = ['file_log/heartbeat:print', 'file_log/heartbeat:read'];
 const secure = parse(await readFile(`${chartDirectory}/values-secure.yaml`, 'utf8')) as Values;
 
 const collected = (values: Values = {}) =>
@@ -37,24 +34,6 @@ describe('the collector in the chart', () => {
       monitoring: { enabled: true, datasource: { enabled: true } },
     });
     assert.deepEqual(await conformityProblems(await renderText({ values })), []);
-  });
-
-  it('runs the version that the tests build', async () => {
-    const [, version] =
-      /collector\/otelcol v(\S+)/.exec(await readFile(`${COLLECTOR_MODULE}/go.mod`, 'utf8')) ?? [];
-    for (const image of [{}, { tag: '' }]) {
-      const pod = podOf(await collected({ collector: { image } }));
-      assert.equal(onlyContainer(pod).image, `otel/opentelemetry-collector-k8s:${version}`);
-    }
-  });
-
-  it('knows the same names of levels as the loggers', async () => {
-    const template = await readFile(`${chartDirectory}/templates/opentelemetry/_indented.tpl`, 'utf8');
-    const listed = (list: string) => new RegExp(`\\$${list} := "(.+)"`).exec(template)[1].split('|');
-    const known = (...levels: string[]) =>
-      [...LEVEL_NAMES].flatMap(([name, level]) => (levels.includes(level) ? name.toUpperCase() : []));
-    assert.deepEqual(new Set(listed('quiet')), new Set(known('trace', 'debug', 'info')));
-    assert.deepEqual(new Set(listed('loud')), new Set(known('warn', 'error', 'fatal')));
   });
 
   it('mounts the loggers’ authority without their key, and the clients’ token', async () => {
@@ -122,88 +101,11 @@ describe('the collector in the chart', () => {
     assert.ok(!objects.some(({ kind }) => kind === 'PriorityClass'));
   });
 
-  it('applies extraConfig to both readers of a topic', async () => {
-    const extraConfig = {
-      receivers: {
-        'file_log/pods': { exclude: ['/var/log/pods/*/secret/*'] },
-        'file_log/own': { include: ['/a'] },
-      },
-      service: { pipelines: { 'logs/pods': { receivers: ['file_log/pods', 'file_log/own'] } } },
-    };
-    const collector = { extraConfig, namespaceTopics: { shop: 'sales' } };
-    const { receivers, service } = fileOf(await collected({ collector }), 'collector');
-    assert.deepEqual(receivers['file_log/pods:first-lines'].exclude, ['/var/log/pods/*/secret/*']);
-    assert.deepEqual(
-      Object.values(service.pipelines).map((pipeline) => pipeline.receivers),
-      [
-        HEARTBEAT,
-        ['file_log/pods', 'file_log/own', 'file_log/pods:first-lines'],
-        ['file_log/sales', 'file_log/sales:first-lines'],
-      ],
-    );
-  });
-
-  it('walks the directories once per reader, and excludes none of the files that extraConfig includes', async () => {
-    const readersOf = async (custom) => {
-      const extraConfig = { receivers: { 'file_log/pods': custom } };
-      const { receivers } = fileOf(await collected({ collector: { extraConfig } }), 'collector');
-      return [receivers['file_log/pods'], receivers['file_log/pods:first-lines']];
-    };
-    for (const { include } of await readersOf({})) assert.deepEqual(include, ['/var/log/pods/*_*/*/*.log*']);
-    for (const { exclude } of await readersOf({ include: ['/var/log/pods/*/*/*.log.1'] }))
-      assert.equal(exclude, undefined);
-  });
-
-  it('sends the second reader’s lines only where one copy is stored', async () => {
-    const [all, first] = ['file_log/pods', 'file_log/pods:first-lines'];
-    const extraConfig = {
-      receivers: { otlp: {}, 'file_log/own': '$FILE' },
-      exporters: { debug: {}, 'otlp_http/second': { headers: [{ name: 'dlog-sender', value: 'a' }] } },
-      connectors: { 'forward/loggers': {}, 'forward/a': {}, 'forward/b': {} },
-      service: {
-        pipelines: {
-          logs: { receivers: [all, first], exporters: ['debug', 'otlp_http/second'] },
-          'logs/pods': { exporters: ['forward/loggers', 'forward/a'] },
-          'logs/loggers': { receivers: ['forward/loggers'], exporters: ['otlp_http/pods'] },
-          'logs/a': { receivers: ['forward/a'], exporters: ['forward/b'] },
-          'logs/b': { receivers: ['forward/b'], exporters: ['debug'] },
-          'logs/own': { receivers: [all], exporters: ['debug'] },
-        },
-      },
-    };
-    const { receivers, service } = fileOf(await collected({ collector: { extraConfig } }), 'collector');
-    const ofFirst = Object.values(service.pipelines).filter((one) => one.receivers.includes(first));
-    assert.deepEqual(
-      ofFirst.map(({ exporters }) => exporters),
-      [['otlp_http/second'], ['forward/loggers']],
-    );
-    assert.deepEqual(ofFirst[1].processors, service.pipelines['logs/pods'].processors);
-    assert.deepEqual([receivers.otlp, receivers['file_log/own']], [{}, '$FILE']);
-  });
-
-  it('fits 70 topics into a ConfigMap for kubectl apply, and refuses too many', async () => {
-    const withTopics = async (length: number) => {
-      const names = Array.from({ length }, (_, at) => [`namespace-${at}`, `topic-${at}`]);
-      const collector = {
-        namespaceTopics: Object.fromEntries(names),
-        multiline: true,
-        mask: { presets: ['passwords', 'tokens'] },
-      };
-      return get(await collected({ collector }), 'ConfigMap', `${NAME}-collector`);
-    };
+  it('fits 480 topics into a ConfigMap for kubectl apply', async () => {
+    const names = Array.from({ length: 480 }, (_, at) => [`namespace-${at}`, `topic-${at}`]);
+    const objects = await collected({ collector: { namespaceTopics: Object.fromEntries(names) } });
     // `kubectl apply` copies the object into an annotation.
-    assert.ok(JSON.stringify(await withTopics(70)).length < 256 * 1024);
-
-    await assert.rejects(withTopics(480), /a ConfigMap holds 1 MiB: .*collector\.namespaceTopics/);
-  });
-
-  it('gives a user’s own operators every line, as text of uncompressed files', async () => {
-    const operators = [{ type: 'container' }];
-    const extraConfig = { receivers: { 'file_log/pods': { operators } } };
-    const { receivers } = fileOf(await collected({ collector: { extraConfig } }), 'collector');
-    assert.deepEqual(Object.keys(receivers), [...HEARTBEAT, 'file_log/pods']);
-    assert.deepEqual(receivers['file_log/pods'].operators, operators);
-    assert.doesNotMatch(JSON.stringify(receivers), /\.gz|utf-8-raw|record_number/);
+    assert.ok(JSON.stringify(get(objects, 'ConfigMap', `${NAME}-collector`)).length < 256 * 1024);
   });
 
   it('refuses settings with which it could not send', async () => {

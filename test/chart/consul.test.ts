@@ -54,10 +54,6 @@ describe('Consul in the chart', () => {
     }
   });
 
-  it('tells the pods of older charts whom to join', async () => {
-    assert.deepEqual(serverConfig(await render(), 'join.json'), { retry_join: [name] });
-  });
-
   it('elects fast, keeps its members over a restart and hands over before it stops', async () => {
     const objects = await render();
     const server = serverConfig(objects);

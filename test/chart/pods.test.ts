@@ -67,7 +67,7 @@ async function limitsWith(values) {
     get(await rendered(values), 'ConfigMap', `${NAME}-topics`).data['topics.json'],
   );
   const [pattern, main] = ['pods.*', 'pods'].map((name) => topics.find((one) => one.name === name).settings);
-  assert.equal(pattern['managed.by'], 'pattern', 'which keeps a leader of 0.5.0 from applying it');
+  assert.equal(pattern['managed.by'], 'pattern');
   return [pattern['budget.bytes'], pattern['retention.ms'], { ...pattern, ...main }['retention.ms']];
 }
 
@@ -118,12 +118,11 @@ test('a small volume with a budget gets small segments', async () => {
   assert.equal(await segmentWith('512Mi', { collector: { topicPerNamespace: false } }), undefined);
 });
 
-test('Events are masked, and so is a pipeline that extraConfig replaces', async () => {
-  const extraConfig = { service: { pipelines: { 'logs/pods': { processors: ['k8s_attributes'] } } } };
-  const objects = await rendered({ collector: { extraConfig } });
+test('lines and Events are masked', async () => {
+  const objects = await rendered();
   for (const part of ['collector', 'events']) {
-    const { service } = parse(get(objects, 'ConfigMap', `${NAME}-${part}`).data['config.yaml']);
-    assert.equal(service.pipelines['logs/pods'].processors.at(-1), 'transform/mask');
+    const { mask } = JSON.parse(get(objects, 'ConfigMap', `${NAME}-${part}`).data['config.json']);
+    assert.deepEqual(mask.presets, ['passwords', 'tokens']);
   }
 });
 

@@ -283,11 +283,6 @@
     caSecret:
       name: ""
       key: ca.crt
-    image:
-      repository: otel/opentelemetry-collector-k8s
-      tag: 0.165.0
-      pullPolicy: IfNotPresent
-    extraConfig: {}
     resources:
       requests:
         cpu: 25m
@@ -389,7 +384,6 @@
     endpoint: ""
   remoteClusters: {}
 - collector:
-    builtin: false
     excludeContainers: []
     excludeLines: []
     proxy: ""

@@ -31,6 +31,3 @@ data:
   # Consul reads this only when it is set up, so it is not part of the checksum that restarts the servers.
   bootstrap.json: |
     { "autopilot": { "min_quorum": 3, "server_stabilization_time": "1s" } }
-  # Only for pods of charts before 0.9.0, which read these files when they restart, and whose command names no server to join.
-  join.json: |
-    { "retry_join": ["distributed-logger-consul"] }

@@ -9,7 +9,7 @@ metadata:
     app.kubernetes.io/part-of: distributed-logger
     app.kubernetes.io/version: "0.12.0"
   annotations:
-    checksum/pod: 5b90b2f99a731aca1cae92712514eb49530fd5c66d34ca6f3fb005abb255b7fa
+    checksum/pod: 612d02f11d50744938ddfaae826b2af1ec295a9bb1180dca53c021277e0f6990
 spec:
   replicas: 3
   serviceName: distributed-logger-headless

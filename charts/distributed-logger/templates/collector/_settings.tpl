@@ -53,7 +53,6 @@ refused once topics with a retention keep half of that. A bucket has its own ret
 {{/*
 The settings of the namespaces' topics, as JSON. Their budget replaces the limit of the main topic. Only an empty topic is deleted, so
 without an age those of deleted namespaces would stay. Where the user has declared more for the main topic, they get that instead.
-Loggers of 0.5.0 refuse managed.by, so they do not apply the pattern to users' topics while they wait for their upgrade.
 */}}
 {{- define "distributed-logger.namespaceTopicSettings" -}}
 {{- $room := get (include "distributed-logger.collectorTopicSettings" . | fromJson) "retention.bytes" -}}

@@ -16,9 +16,6 @@ data:
   # Consul reads this only when it is set up, so it is not part of the checksum that restarts the servers.
   bootstrap.json: |
     {{- include "distributed-logger.consulBootstrap" . | nindent 4 }}
-  # Only for pods of charts before 0.9.0, which read these files when they restart, and whose command names no server to join.
-  join.json: |
-    { "retry_join": ["{{ include "distributed-logger.fullname" . }}-consul"] }
   {{- with .Values.consul.extraConfig }}
   # Consul reads the files in alphabetical order, and this one must be the last.
   values.json: |

@@ -1,0 +1,75 @@
+{{/* Rejects values that the collector would ignore, or with which it could not run. */}}
+{{- define "distributed-logger.checkCollector" -}}
+{{- $collector := .Values.collector -}}
+{{- $guide := "See docs/how-to/upgrade.md#upgrade-from-the-opentelemetry-collector" -}}
+{{- if $collector.extraConfig -}}
+{{- fail (print "collector.extraConfig configures the OpenTelemetry Collector, which this chart does not run. Remove the value from your values file, or add --set collector.extraConfig=null. If you need its processors or exporters, run a Collector of your own with docs/how-to/shippers/otel-collector.yaml. " $guide) -}}
+{{- end -}}
+{{- if eq (toString $collector.builtin) "false" -}}
+{{- fail (print "collector.builtin=false asks for the OpenTelemetry Collector, which this chart does not run. To use the built-in collector, remove the value from your values file, or add --set collector.builtin=null. " $guide) -}}
+{{- end -}}
+{{- /* An install of 0.11.0 with builtin=always already runs the built-in collector despite these values. */ -}}
+{{- if ne (toString $collector.builtin) "always" -}}
+{{- $usual := dict "repository" "otel/opentelemetry-collector-k8s" "tag" "0.165.0" "pullPolicy" "IfNotPresent" -}}
+{{- range $field, $value := $collector.image -}}
+{{- if and $value (ne (toString $value) (get $usual $field)) -}}
+{{- fail (printf "collector.image.%s selects an image of the OpenTelemetry Collector, which this chart does not run. The built-in collector runs from the loggers' image, so make sure that every node can pull that. Then remove collector.image from your values file, or add --set collector.image=null. %s" $field $guide) -}}
+{{- end -}}
+{{- end -}}
+{{- $memory := (($collector.resources).limits).memory | default 0 -}}
+{{- $memoryBytes := include "distributed-logger.bytes" $memory | float64 -}}
+{{- /* checkSizes has a better message for a wrong unit. */ -}}
+{{- if and (ge $memoryBytes 1e6) (lt $memoryBytes (mulf 256 1048576)) -}}
+{{- fail (printf "collector.resources.limits.memory is %v, but the collector needs 256Mi during a flood of lines. Raise the limit to 256Mi or more" $memory) -}}
+{{- end -}}
+{{- $hasUser := list $collector.podSecurityContext $collector.containerSecurityContext | toJson | regexMatch `"runAsUser":[0-9]` -}}
+{{- if and $collector.hostPath (not $hasUser) -}}
+{{- fail "collector.podSecurityContext has no runAsUser, but the collector must run as the owner of its state in collector.hostPath. Set collector.podSecurityContext.runAsUser to that user: 0 if the kubelet creates the directory, or 10001 if the OpenTelemetry Collector wrote the state as the user of its image" -}}
+{{- end -}}
+{{- end -}}
+{{- if and $collector.proxy (not $collector.endpoint) -}}
+{{- fail "collector.proxy needs collector.endpoint: only a remote cluster sends through a proxy" -}}
+{{- end -}}
+{{- range ($collector.mask).expressions -}}
+{{- if mustRegexMatch . "" }}{{ fail (printf "collector.mask.expressions: %q matches the empty text" .) }}{{ end -}}
+{{- include "distributed-logger.checkRe2js" (list "collector.mask.expressions" .) -}}
+{{- end -}}
+{{- range $collector.excludeLines -}}
+{{- /* ^$ also matches the empty text, but only as a whole line. */ -}}
+{{- if and (mustRegexMatch . "") (has "" (regexFindAll . "\ufdd0" 1)) -}}
+{{- fail (printf "collector.excludeLines: %q matches the empty text inside a line, so it would drop every line" .) -}}
+{{- end -}}
+{{- include "distributed-logger.checkRe2js" (list "collector.excludeLines" .) -}}
+{{- end -}}
+{{- end -}}
+
+{{/*
+Helm's regular expressions are RE2 too, so a mistake fails the upgrade and not the pods. But Go accepts more than the collector's re2js 2.10:
+repeated group names, long names of Unicode categories, and names of classes in any case. Takes (list "name of the value" "expression").
+*/}}
+{{- define "distributed-logger.checkRe2js" -}}
+{{- $withoutLiterals := regexReplaceAll `(?s)\\Q.*?(\\E|$)|\\[^pP]` (last .) "_" -}}
+{{- $names := regexFindAll `<\w+>` (regexFindAll `\(\?P?<\w+>` $withoutLiterals -1 | join "") -1 -}}
+{{- if ne (len $names) (len (uniq $names)) -}}
+{{- fail (printf "%s: %q repeats a group name, which the collector rejects. Give each group its own name, or none" (first .) (last .)) -}}
+{{- end -}}
+{{- range $class := regexFindAll `\\[pP](\{[^}]*\}|.)` $withoutLiterals -1 -}}
+{{- $name := substr 2 -1 $class | trimAll "{^}" -}}
+{{- $isLongCategory := regexMatch `(?i)(letter|mark|number|punctuation|symbol|separator|other|control|cntrl|digit|punct|format|use|surrogate|unassigned)$` $name -}}
+{{- if or $isLongCategory (not (regexMatch `^([A-Z][a-z]*(_[A-Z][a-z]*)*|LC|SignWriting)$` $name)) -}}
+{{- fail (printf "%s: the collector does not know the class %s in %q. Use a short category such as \\p{Lu}, or a script such as \\p{Greek}" (first $) $class (last $)) -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}
+
+{{/* Names the values for the OpenTelemetry Collector that pass checkCollector. The values files of 0.11.0 have them. */}}
+{{- define "distributed-logger.unusedCollectorNotes" -}}
+{{- $collector := .Values.collector -}}
+{{- $unused := list -}}
+{{- if eq (toString $collector.builtin) "true" }}{{ $unused = append $unused "collector.builtin" }}{{ end -}}
+{{- if $collector.image }}{{ $unused = append $unused "collector.image" }}{{ end -}}
+{{- if and $collector.enabled $unused }}
+
+The chart always runs the built-in collector, from the loggers' image. You can remove {{ join " and " $unused }} from your values.
+{{- end -}}
+{{- end -}}
