@@ -1,29 +1,15 @@
-// Text as editors and programs on Windows save it: a byte order mark is dropped, and UTF-16 becomes UTF-8. All other bytes pass unchanged.
-// Binary data may begin like the mark of UTF-16 or UTF-32, so these count only if the first line is valid.
+// Text as editors and programs on Windows save it. The byte order mark of UTF-8 is dropped, and UTF-16 with a mark becomes UTF-8. All other
+// bytes pass unchanged, so text in an encoding such as Windows-1252 is stored exactly.
 import { TextDecoder } from 'node:util';
 
-interface Mark {
-  readonly bytes: Buffer;
-  readonly encoding: 'utf-8' | 'utf-16le' | 'utf-16be' | 'utf-32';
-  /** Reads one code unit, which is as long as the mark. */
-  readonly unitAt?: (bytes: Buffer, at: number) => number;
-}
+export type Utf16 = 'utf-16le' | 'utf-16be';
+/** `problem` continues a sentence that begins with the name of the input. */
+type Refuse = (problem: string) => Error;
+type Decode = (bytes: Buffer, hasMore: boolean) => Buffer;
 
-const hex = (text: string): Buffer => Buffer.from(text, 'hex');
-
-/** Longer marks come first, because that of UTF-32 begins with that of UTF-16. */
-const MARKS: readonly Mark[] = [
-  { bytes: hex('fffe0000'), encoding: 'utf-32', unitAt: (bytes, at) => bytes.readUInt32LE(at) },
-  { bytes: hex('0000feff'), encoding: 'utf-32', unitAt: (bytes, at) => bytes.readUInt32BE(at) },
-  { bytes: hex('efbbbf'), encoding: 'utf-8' },
-  { bytes: hex('fffe'), encoding: 'utf-16le', unitAt: (bytes, at) => bytes.readUInt16LE(at) },
-  { bytes: hex('feff'), encoding: 'utf-16be', unitAt: (bytes, at) => bytes.readUInt16BE(at) },
-];
-const NO_MARK: Mark = { bytes: hex(''), encoding: 'utf-8' };
-/** The part of the first line that is checked. */
-const CHECKED_BYTES = 4096;
 const LF = 0x0a;
-const MAX_CODE_POINT = 0x10ffff;
+/** First bytes, in hex, that may be the beginning of a longer mark. No line end is among them, so no complete line waits for more input. */
+const PARTIAL_MARK = /^(|ef|efbb|fe|ff|fffe|fffe00|00|0000|0000fe)$/;
 
 /** Files that people take for logs, by their first bytes in hex. */
 const BINARY_KINDS: Readonly<Record<string, RegExp>> = {
@@ -42,10 +28,44 @@ export function binaryKindOf(bytes: Buffer): string | undefined {
   return Object.entries(BINARY_KINDS).find(([, start]) => start.test(head))?.[0];
 }
 
-/** Throws `refuse(problem)` for UTF-32, and for known binary files unless `mayBeBinary`. `problem` continues a sentence that begins with the name of the input. */
+/** Drops the byte order mark of UTF-8. */
+export const withoutMark = (bytes: Buffer): Buffer =>
+  bytes[0] === 0xef && bytes[1] === 0xbb && bytes[2] === 0xbf ? bytes.subarray(3) : bytes;
+
+/** The encoding that the byte order mark names, or null if the bytes need no conversion. Throws for UTF-32. */
+export function utf16Of(head: Buffer, refuse: Refuse): Utf16 | null {
+  const mark = head.toString('hex', 0, 4);
+  if (mark === 'fffe0000' || mark === '0000feff') throw refuse('is UTF-32: save it as UTF-8');
+  if (mark.startsWith('fffe')) return 'utf-16le';
+  return mark.startsWith('feff') ? 'utf-16be' : null;
+}
+
+/**
+ * Converts the chunks of one input to UTF-8, and drops its mark. Binary data can begin like a mark, so this throws unless the first line is
+ * valid. Later damage becomes U+FFFD, because one broken character must not end a log.
+ */
+export function utf16Decoder(encoding: Utf16, refuse: Refuse): Decode {
+  const decoder = new TextDecoder(encoding);
+  let isFirstLine = true;
+  let lastByte: number | undefined;
+  return (bytes, hasMore) => {
+    const text = decoder.decode(bytes, { stream: hasMore });
+    if (isFirstLine) {
+      const [line = ''] = text.split('\n', 1);
+      isFirstLine = line.length === text.length;
+      lastByte = bytes.at(-1) ?? lastByte;
+      const hasOneByteLineEnd = isFirstLine && !hasMore && lastByte === LF;
+      if (line.includes('\ufffd') || hasOneByteLineEnd)
+        throw refuse('is marked as UTF-16, but its first line is not valid UTF-16: save it as UTF-8');
+    }
+    return Buffer.from(text);
+  };
+}
+
+/** The text of a stream. Throws for UTF-32, for invalid UTF-16, and for known binary files unless `mayBeBinary`. */
 export async function* textIn(
   input: AsyncIterable<Buffer | string>,
-  refuse: (problem: string) => Error,
+  refuse: Refuse,
   mayBeBinary = false,
 ): AsyncGenerator<Buffer> {
   let head = Buffer.alloc(0);
@@ -57,55 +77,16 @@ export async function* textIn(
       continue;
     }
     head = Buffer.concat([head, chunk]);
+    if (PARTIAL_MARK.test(head.toString('hex', 0, 4))) continue;
     const kind = mayBeBinary ? undefined : binaryKindOf(head);
     if (kind) throw refuse(`is ${kind}: pipe its text in, such as from zcat, or keep its bytes with --whole`);
-    const mark = markOf(head, true);
-    if (mark === null) continue;
-    decode = decoderFor(mark, head, refuse);
-    yield decode(head, true);
+    decode = decoderFor(head, refuse);
+    yield decode(withoutMark(head), true);
   }
-  if (decode !== null) yield decode(Buffer.alloc(0), false);
-  else yield decoderFor(markOf(head, false) ?? NO_MARK, head, refuse)(head, false);
+  yield decode === null ? decoderFor(head, refuse)(head, false) : decode(Buffer.alloc(0), false);
 }
 
-/** The first call gets the mark too. */
-type Decode = (bytes: Buffer, hasMore: boolean) => Buffer;
-
-function decoderFor(mark: Mark, head: Buffer, refuse: (problem: string) => Error): Decode {
-  if (mark.encoding === 'utf-32') throw refuse('is UTF-32: save it as UTF-8');
-  if (mark.encoding === 'utf-8')
-    return (bytes) => (bytes === head ? bytes.subarray(mark.bytes.length) : bytes);
-  const decoder = new TextDecoder(mark.encoding);
-  return (bytes, stream) => Buffer.from(decoder.decode(bytes, { stream }));
-}
-
-/** Null if more input is needed to decide. Input that cannot have a mark is never held back. */
-function markOf(head: Buffer, hasMore: boolean): Mark | null {
-  for (const mark of MARKS) {
-    const length = Math.min(head.length, mark.bytes.length);
-    if (head.compare(mark.bytes, 0, length, 0, length) !== 0) continue;
-    const isWhole = length === mark.bytes.length;
-    if (!isWhole && hasMore) return null;
-    const isText = isWhole && beginsWithText(head, mark, hasMore);
-    if (isText === null) return null;
-    if (isText) return mark;
-  }
-  return NO_MARK;
-}
-
-/** Whether the first line is valid in the mark's encoding. Null if more input is needed to decide. */
-function beginsWithText(head: Buffer, { bytes: mark, unitAt }: Mark, hasMore: boolean): boolean | null {
-  if (unitAt === undefined) return true;
-  const checked = head.subarray(0, CHECKED_BYTES);
-  let isInPair = false;
-  for (let at = mark.length; at + mark.length <= checked.length; at += mark.length) {
-    const unit = unitAt(checked, at);
-    if (unit > MAX_CODE_POINT || isInPair !== (unit >= 0xdc00 && unit <= 0xdfff)) return false;
-    if (unit === LF) return true;
-    isInPair = unit >= 0xd800 && unit <= 0xdbff;
-  }
-  // No line ends in this encoding. The byte LF then suggests lines of bytes, unless zero bytes suggest wide characters.
-  if (checked.length === CHECKED_BYTES) return !checked.includes(LF) || checked.includes(0);
-  if (hasMore) return null;
-  return head.length % mark.length === 0 && !isInPair && head.at(-1) !== LF;
+function decoderFor(head: Buffer, refuse: Refuse): Decode {
+  const encoding = utf16Of(head, refuse);
+  return encoding === null ? (bytes) => bytes : utf16Decoder(encoding, refuse);
 }

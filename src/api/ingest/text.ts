@@ -1,38 +1,45 @@
-// The text of a body of lines. UTF-16, which programs on Windows write, becomes UTF-8. All other bytes stay as they are.
+// The text of a body of lines. UTF-16 becomes UTF-8 if a byte order mark or the charset declares it. All other bytes stay as they are.
 import { LoggerError } from '../../errors.ts';
-import { binaryKindOf } from '../../lib/text-input.ts';
+import { binaryKindOf, type Utf16, utf16Decoder, utf16Of, withoutMark } from '../../lib/text-input.ts';
 import type { Steps } from '../../lib/turns.ts';
 
 const STEP_BYTES = 64 * 1024;
 const SEND_TEXT = 'send its text, or name gzip or zstd in the header field Content-Encoding';
 
-/** Without a byte order mark. Throws unsupported-media-type for UTF-32 and for known binary files. */
+const refuse = (problem: string): Error => new LoggerError('unsupported-media-type', `the body ${problem}`);
+
+/** Without a byte order mark. Throws unsupported-media-type for UTF-32, for invalid or undeclared UTF-16, and for known binary files. */
 export function* textOf(body: Buffer, contentType: string): Steps<Buffer> {
-  const head = body.toString('hex', 0, 4);
-  if (head === 'fffe0000' || head === '0000feff')
-    throw new LoggerError('unsupported-media-type', 'the body is UTF-32: send UTF-8 or UTF-16');
-  if (head.startsWith('efbbbf')) return body.subarray(3);
-  const encoding = body.length % 2 === 0 ? utf16Of(head, body, contentType) : null;
-  const kind = encoding === null && binaryKindOf(body);
-  if (kind) throw new LoggerError('unsupported-media-type', `the body is ${kind}: ${SEND_TEXT}`);
-  if (encoding === null) return body;
-  const decoder = new TextDecoder(encoding);
+  const unmarked = withoutMark(body);
+  if (unmarked !== body) return unmarked;
+  const encoding = utf16Of(body, refuse) ?? charsetOf(contentType, body);
+  if (encoding === null) {
+    if (hasTwoByteEnds(body))
+      throw refuse('is UTF-16 without a byte order mark: add charset=utf-16le or utf-16be to Content-Type');
+    const kind = binaryKindOf(body);
+    if (kind) throw refuse(`is ${kind}: ${SEND_TEXT}`);
+    return body;
+  }
+  const decode = utf16Decoder(encoding, refuse);
   const pieces: Buffer[] = [];
   for (let at = 0; at < body.length; at += STEP_BYTES) {
-    const stream = at + STEP_BYTES < body.length;
-    pieces.push(Buffer.from(decoder.decode(body.subarray(at, at + STEP_BYTES), { stream })));
+    pieces.push(decode(body.subarray(at, at + STEP_BYTES), at + STEP_BYTES < body.length));
     yield;
   }
   return Buffer.concat(pieces);
 }
 
-/** By the byte order mark, by the charset, or by a first character and a last line end that have two bytes each. */
-function utf16Of(head: string, body: Buffer, contentType: string): 'utf-16le' | 'utf-16be' | null {
-  if (head.startsWith('fffe')) return 'utf-16le';
-  if (head.startsWith('feff')) return 'utf-16be';
+/** The name utf-16 leaves the byte order open: Java means big-endian by it, and .NET little-endian. */
+function charsetOf(contentType: string, body: Buffer): Utf16 | null {
   const charset = /;\s*charset="?utf-16(le|be)?/i.exec(contentType);
-  if (charset !== null) return charset[1]?.toLowerCase() === 'be' || body[0] === 0 ? 'utf-16be' : 'utf-16le';
-  const tail = body.toString('hex', Math.max(0, body.length - 2));
-  if (body[1] === 0 && tail === '0a00') return 'utf-16le';
-  return body[0] === 0 && tail === '000a' ? 'utf-16be' : null;
+  if (charset === null) return null;
+  const isBigEndian = charset[1] === undefined ? body[0] === 0 : charset[1].toLowerCase() === 'be';
+  return isBigEndian ? 'utf-16be' : 'utf-16le';
+}
+
+/** Whether the first character and the last line end have two bytes each. Split at single bytes, such lines would be unreadable. */
+function hasTwoByteEnds(body: Buffer): boolean {
+  if (body.length % 2 !== 0) return false;
+  const tail = body.subarray(-2).toString('hex');
+  return (body[1] === 0 && tail === '0a00') || (body[0] === 0 && tail === '000a');
 }

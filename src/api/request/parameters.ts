@@ -8,6 +8,7 @@ import { EVENTS, NDJSON } from '../../contract/index.ts';
 import { LoggerError } from '../../errors.ts';
 import { isObject } from '../../lib/shapes.ts';
 import { ID } from '../../lib/text.ts';
+import { withoutMark } from '../../lib/text-input.ts';
 import { codingOf } from './body.ts';
 
 export const invalid = (detail: string, cause?: unknown): LoggerError =>
@@ -201,8 +202,7 @@ export function fieldsOf(
   depth = 1,
 ): Readonly<Record<string, unknown>> {
   if (!isUtf8(body)) throw invalid('the body is not UTF-8');
-  // A byte order mark has no meaning in UTF-8, but programs on Windows write one.
-  const text = body.toString('utf8').replace(/^\uFEFF/, '');
+  const text = withoutMark(body).toString('utf8');
   let given: unknown;
   try {
     given = JSON.parse(text);

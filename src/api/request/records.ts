@@ -14,6 +14,7 @@ import { type JSON_TYPE, NDJSON } from '../../contract/index.ts';
 import { JsonReader, NotJson, TOKEN } from '../../contract/json-reader.ts';
 import { LoggerError } from '../../errors.ts';
 import { COPIED_AT_ONCE_MAX_BYTES } from '../../lib/buffers.ts';
+import { withoutMark } from '../../lib/text-input.ts';
 import { inTurns, type Steps } from '../../lib/turns.ts';
 import { queueOf } from '../../memory/queues.ts';
 
@@ -80,9 +81,7 @@ function refuseEmpty(body: Buffer): void {
   if (body.length === 0) throw new LoggerError('invalid-record', 'the body is empty');
 }
 
-/** Drops a byte order mark: it has no meaning in UTF-8, but programs on Windows write one. */
-export const withoutMark = (body: Buffer): Buffer =>
-  body[0] === 0xef && body[1] === 0xbb && body[2] === 0xbf ? body.subarray(3) : body;
+export { withoutMark };
 
 const recordTooLarge = (
   place: string,

@@ -36,20 +36,40 @@ test('UTF-16 needs no line end, however long its line is', async () => {
     for (const save of Object.values(SAVED)) assert.equal(String(await read(save(text), 1001)), text);
 });
 
-test('lines of bytes that begin like a mark are unchanged', async () => {
-  const long = `fffe${'61620a'.repeat(3000)}`;
-  for (const hex of [
-    'fffe410a420a',
-    'fffe0a41420a43',
-    'feff41420a43440a',
-    'fffe00d80a00',
-    'fffe0000ffff0a',
-    long,
-  ])
-    for (const size of [1, 9999])
-      assert.equal((await read(Buffer.from(hex, 'hex'), size)).toString('hex'), hex);
+test('text in Windows-1252 is unchanged', async () => {
+  const bytes = Buffer.from('\xffZo\xeb paid 5 \x80\r\n', 'latin1');
+  for (const size of [1, 99]) assert.deepEqual(await read(bytes, size), bytes);
 });
 
-test('UTF-32 is refused by name', async () => {
-  await assert.rejects(read(Buffer.from('fffe000041000000', 'hex'), 3), /is UTF-32/);
+test('bytes that only begin like UTF-16 are refused', async () => {
+  const long = `fffe${'61620a'.repeat(3000)}`;
+  for (const hex of ['fffe410a420a', 'fffe0a41420a43', 'feff41420a43440a', 'fffe00d80a00', 'fffe00', long])
+    for (const size of [1, 9999])
+      await assert.rejects(read(Buffer.from(hex, 'hex'), size), /first line is not valid UTF-16/, hex);
+});
+
+test('a broken character after the first line of UTF-16 costs only itself', async () => {
+  for (const save of [SAVED['UTF-16LE'], SAVED['UTF-16BE']])
+    for (const size of [1, 99]) {
+      const cutOff = save('one\nt\ud83dwo\nthree').subarray(0, -1);
+      assert.equal(String(await read(cutOff, size)), 'one\nt\ufffdwo\nthre\ufffd');
+    }
+});
+
+test('UTF-32 is refused by name, however it is cut', async () => {
+  for (const hex of ['fffe000041000000', '0000feff00000041'])
+    for (const size of [1, 2, 3, 9]) await assert.rejects(read(Buffer.from(hex, 'hex'), size), /is UTF-32/);
+});
+
+test('a short first line does not wait for more input', async () => {
+  const unmarked = (text) => Buffer.from(text);
+  for (const save of [unmarked, ...Object.values(SAVED)])
+    for (const line of ['\n', 'a\n']) {
+      async function* typed() {
+        yield save(line);
+        assert.fail('the decoder waits');
+      }
+      const { value } = await textIn(typed(), (problem) => new Error(problem)).next();
+      assert.equal(String(value), line);
+    }
 });

@@ -98,10 +98,37 @@ test('byte order marks are dropped and UTF-16 becomes UTF-8', () => {
   const text = `é\r\n${long}\r\n`;
   const little = (content: string) => Buffer.from(content, 'utf16le');
   const marked = `\ufeff${text}`;
-  for (const body of [marked, little(marked), little(marked).swap16(), little(text), little(text).swap16()])
+  for (const body of [marked, little(marked), little(marked).swap16()])
     assert.deepEqual(texts(body), ['é', long]);
-  assert.deepEqual(texts(little('é'), 'text/plain; charset=UTF-16LE'), ['é']);
   assert.deepEqual(texts('\ufeff[1,2]'), ['1', '2']);
+});
+
+test('UTF-16 without a mark is converted if the charset names it, and refused otherwise', () => {
+  const little = Buffer.from('é\r\n', 'utf16le');
+  const big = Buffer.from(little).swap16();
+  for (const [body, charset] of [
+    [little, 'UTF-16LE'],
+    [big, '"utf-16be"'],
+    [little, 'utf-16'],
+    [big, 'utf-16'],
+  ]) {
+    assert.deepEqual(texts(body, `text/plain; charset=${charset}`), ['é']);
+    assert.throws(() => linesIn(body), { code: 'unsupported-media-type', message: /add charset=/ });
+  }
+  assert.deepEqual(texts(Buffer.from('一', 'utf16le'), 'text/plain; charset=utf-16le'), ['一']);
+});
+
+test('a byte order mark outranks the charset', () => {
+  for (const body of ['\ufeffé', Buffer.from('\ufeffé', 'utf16le')])
+    assert.deepEqual(texts(body, 'text/plain; charset=utf-16be'), ['é']);
+});
+
+test('bytes that are wrongly marked as UTF-16 are refused', () => {
+  const refusal = { code: 'unsupported-media-type', message: /not valid UTF-16/ };
+  for (const text of ['one\n', 'three', 'four\n']) {
+    assert.throws(() => linesIn(Buffer.from(`\xff\xfe${text}`, 'latin1')), refusal);
+    assert.throws(() => linesIn(text, 'text/plain; charset=utf-16'), refusal);
+  }
 });
 
 test('UTF-32 is refused by its name', () => {

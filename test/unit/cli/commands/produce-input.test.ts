@@ -116,6 +116,9 @@ test('a file is read as lines or as one JSON document, or refused by its kind', 
   const array = '[\r\n  {"id": 12345678901234567890},\r\n  "a\\nb"\r\n]\r\n';
   for (const content of [array, Buffer.from(`\ufeff${array}`, 'utf16le')])
     assert.deepEqual(await read(content), ['{"id": 12345678901234567890}', '"a\\nb"']);
+  // The first kilobyte ends in the middle of a character.
+  const long = '🙂'.repeat(300);
+  assert.deepEqual(await read(Buffer.from(`\ufeff${long}\n`, 'utf16le')), [long]);
   assert.deepEqual(await read('{\n "a": 1\n}\n'), ['{\n "a": 1\n}']);
   assert.deepEqual(await read('[1,2]', '--delimiter', '\\n'), ['[1,2]']);
   for (const lines of [['[1,2]', '[3,4]'], ['["main"] started'], ['{"a":1}', '{"a":2}']])
