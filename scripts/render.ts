@@ -9,15 +9,25 @@ import { dashboardOf } from './dashboard/grafana.ts';
 import { MARKS } from './dashboard/leadership.ts';
 import { ROWS } from './dashboard/rows.ts';
 import { findHelm, run } from './tools/index.ts';
-import { withHistory } from './value-history.ts';
 
 const chart = 'charts/distributed-logger';
 export const baseDirectory = 'k8s/base';
 export const dashboardFile = `${chart}/files/dashboard.json`;
 const monitoringFiles = 'k8s/monitoring/files';
-export const valuesFile = `${chart}/values.yaml`;
-export const historyFile = `${chart}/files/value-history.yaml`;
 export const readmeFile = `${chart}/README.md`;
+
+/** The chart's files that repeat the version in Chart.yaml, and their content. templates/_version.tpl has the reasons. */
+export async function renderVersion(): Promise<Map<string, string>> {
+  const { appVersion } = parse(await readFile(`${chart}/Chart.yaml`, 'utf8')) as { appVersion: string };
+  const places: Readonly<Record<string, RegExp>> = {
+    [`${chart}/values.yaml`]: /(?<=^defaultsOf: \{)[^:]+/m,
+    [`${chart}/templates/_version.tpl`]: /(?<=define "distributed-logger\.version" \}\})[^{]+/,
+  };
+  const files = new Map<string, string>();
+  for (const [file, place] of Object.entries(places))
+    files.set(file, (await readFile(file, 'utf8')).replace(place, appVersion));
+  return files;
+}
 
 /** Every file of the kustomize base and its content. Paths are relative to the base. */
 export async function renderBase(): Promise<Map<string, string>> {
@@ -108,12 +118,7 @@ export const renderMonitoring = async (): Promise<Map<string, string>> =>
 
 if (import.meta.main) {
   // Write these first, because they are part of the chart.
-  const { values, history } = withHistory(
-    await readFile(valuesFile, 'utf8'),
-    await readFile(historyFile, 'utf8'),
-  );
-  await writeFile(valuesFile, values);
-  await writeFile(historyFile, history);
+  for (const [file, content] of await renderVersion()) await writeFile(file, content);
   await writeFile(dashboardFile, renderDashboard());
   for (const [file, content] of await renderMonitoring()) await writeFile(file, content);
   await rm(baseDirectory, { recursive: true, force: true });

@@ -24,4 +24,12 @@ annotations:
   # Of this version. CHANGELOG.md lists what to do before an upgrade.
   artifacthub.io/changes: |
     - kind: changed
-      description: The default image is distributed-logger 0.12.0
+      description: The default image is distributed-logger 0.12.0, and an image.tag that names another version fails
+    - kind: removed
+      description: The OpenTelemetry Collector, with collector.builtin=false, collector.extraConfig and collector.image. The chart always runs the built-in collector
+    - kind: changed
+      description: An upgrade from another chart version needs --reset-then-reuse-values instead of --reuse-values
+    - kind: changed
+      description: A rolling upgrade needs loggers of 0.11.0. Upgrade older ones to 0.11.0 first, or stop them all
+    - kind: changed
+      description: With api.audit, the chart always declares the topic __audit

@@ -11,7 +11,7 @@ global:
 image:
   # Repository of the distributed-logger image, which contains the logger, the collector, the producer and dlog.
   repository: distributed-logger
-  # Image tag or digest (sha256:…). Empty: the appVersion of the chart.
+  # Image tag or digest (sha256:…). The image must have the same version as the chart. Empty: the appVersion of the chart.
   tag: ""
   # Image pull policy.
   pullPolicy: IfNotPresent
@@ -616,5 +616,5 @@ extraObjects: []
 # Other Kubernetes clusters that send their pod logs to this install, by name, such as {prod: {budgetBytes: 512Mi}} (see docs/how-to/several-clusters.md). budgetBytes is the size limit of the cluster's logs, and is required unless you use a bucket. tokenSecret (name and key) is an existing Secret with the cluster's tokens, one per line; secrets.generate creates one if you omit it. With sameNamespaces: true, users who may read the logs of a local namespace may also read the namespace with that name in this cluster.
 remoteClusters: {}
 
-# Do not change this value. After `helm upgrade --reuse-values`, a newer chart uses it to determine which of its default values are missing.
-valuesRevision: 19
+# Do not set this value. The chart uses it to reject `helm upgrade --reuse-values` from another chart version.
+defaultsOf: {0.12.0: true}

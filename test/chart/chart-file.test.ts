@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { describe, it } from 'node:test';
 import { parse } from 'yaml';
-import { readmeFile, renderReadme } from '../../scripts/render.ts';
+import { readmeFile, renderReadme, renderVersion } from '../../scripts/render.ts';
 import { onlyContainer, pods } from '../support/manifests.ts';
 import { chartDirectory, render } from '../support/tools.ts';
 
@@ -27,6 +27,13 @@ describe('Chart.yaml', () => {
     assert.equal(chart.appVersion, version);
     assert.equal(chart.annotations['artifacthub.io/license'], license);
     assert.equal(annotation<boolean | string>('prerelease'), chart.version.startsWith('0.'));
+  });
+
+  it('has the version that the templates compare with: run npm run render', async () => {
+    for (const [file, content] of await renderVersion()) {
+      assert.equal(await readFile(file, 'utf8'), content);
+      assert.ok(content.includes(chart.appVersion), file);
+    }
   });
 
   it('lists the changes of this version, and the changelog has a section about it', async () => {

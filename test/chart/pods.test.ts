@@ -133,7 +133,7 @@ test('values that cannot work are refused', async () => {
   await assert.rejects(rendered({ secrets: { generate: false } }), /needs secrets\.generate or/);
 });
 
-test('the audit has a topic beside the budget, unless that would raise the format level or the name is taken', async () => {
+test('the audit has a topic beside the budget, unless the name is taken', async () => {
   const settingsIn = (objects) =>
     JSON.parse(get(objects, 'ConfigMap', `${NAME}-topics`).data['topics.json']).find(
       ({ name }) => name === '__audit',
@@ -149,6 +149,7 @@ test('the audit has a topic beside the budget, unless that would raise the forma
   const taken = { name: '__audit', settings: { 'managed.by': 'user' } };
   assert.deepEqual(settingsIn(await rendered({ logger: { topics: [taken] } })), taken.settings);
   const plain = (topics) => render({ values: { api: { audit: true }, logger: { topics } } });
-  assert.equal(settingsIn(await plain(['orders'])), undefined);
+  assert.deepEqual(settingsIn(await plain(['orders'])), usual);
   assert.deepEqual(settingsIn(await plain(['__audit'])), usual);
+  assert.equal(settingsIn(await rendered({ api: { audit: false } })), undefined);
 });

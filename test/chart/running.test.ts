@@ -7,8 +7,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { FakeApiServer } from '../support/api-server.ts';
-import { earlierCharts } from '../support/earlier-charts.ts';
 import { find, get, spec, type Workload } from '../support/manifests.ts';
+import { lastRelease } from '../support/releases.ts';
 import { chartDirectory, type Manifest, manifests, render, runHelm } from '../support/tools.ts';
 
 const RELEASE = 'demo';
@@ -132,21 +132,18 @@ describe('an upgrade of a running release', () => {
     await upgraded('logger.persistence.size=500m');
   });
 
-  it('accepts earlier versions, and loggers of another release in the same namespace', async () => {
-    for (const chart of (await earlierCharts()).values()) {
-      const previous = await runHelm(['template', RELEASE, chart, '--no-hooks']);
-      running = [...manifests(previous), ...(await render({ release: 'other' }))];
-      await upgraded();
-    }
-  });
-
   /** Adds what Kubernetes makes of a StatefulSet: `+` for each ready pod, `-` for one that is not, and a space for one that is missing. */
   function runPods(name: string, states: string, revision = 'new'): void {
     const readyReplicas = states.split('+').length - 1;
+    const { template } = spec<Workload>(running, 'StatefulSet', name);
     const pods = [...states].map((state, index) => ({
       apiVersion: 'v1',
       kind: 'Pod',
-      metadata: { name: `${name}-${index}`, labels: { 'controller-revision-hash': revision } },
+      metadata: {
+        name: `${name}-${index}`,
+        labels: { ...template.metadata.labels, 'controller-revision-hash': revision },
+      },
+      spec: structuredClone(template.spec),
       status: { conditions: [{ type: 'Ready', status: state === '+' ? 'True' : 'False' }] },
     }));
     Object.assign(get(running, 'StatefulSet', name), { status: { readyReplicas, updateRevision: 'new' } });
@@ -192,14 +189,74 @@ describe('an upgrade of a running release', () => {
     await upgraded();
   });
 
-  it('protects the majority of Consul too, and that of earlier versions', async () => {
-    for (const chart of (await earlierCharts()).values())
-      for (const name of [NAME, `${NAME}-consul`]) {
-        running = manifests(await runHelm(['template', RELEASE, chart, '--no-hooks']));
-        runPods(name, '-++');
-        // Consul's pods restart only if something in them changes.
-        await assert.rejects(upgraded('consul.image.tag=1.22.99'), new RegExp(`not ready: ${name}-0\\.`));
-      }
+  const installLast = async (values = {}, release = RELEASE): Promise<void> => {
+    running = await render({ release, values, chart: (await lastRelease()).chart });
+  };
+
+  it('protects the majority of Consul too, and that of the last release', async () => {
+    for (const name of [NAME, `${NAME}-consul`]) {
+      await installLast();
+      runPods(name, '-++');
+      // Consul's pods restart only if something in them changes.
+      await assert.rejects(upgraded('consul.image.tag=1.22.99'), new RegExp(`not ready: ${name}-0\\.`));
+    }
+  });
+
+  /** Runs three loggers, as the chart of that version would with this image.tag. */
+  async function runVersion(chartVersion: string, tag: string, release = RELEASE): Promise<void> {
+    const name = `${release}-distributed-logger`;
+    await installLast({ image: { repository: 'registry.test:5000/logger', tag } }, release);
+    Object.assign(get(running, 'StatefulSet', name).metadata.labels, {
+      'app.kubernetes.io/version': chartVersion,
+    });
+    runPods(name, '+++');
+  }
+  const TOO_OLD =
+    /runs distributed-logger 0\.\d+\.0, .* Upgrade to 0\.11\.0 first.* scale statefulset\/demo-distributed-logger --replicas=0/;
+  const DIGEST = `sha256:${'a'.repeat(64)}`;
+
+  for (const [chartVersion, tag] of [
+    ['0.10.0', '0.10.0'],
+    ['0.9.0', DIGEST],
+    ['0.11.0', `v0.10.0@${DIGEST}`],
+  ])
+    it(`refuses loggers of chart ${chartVersion} with the tag ${tag.slice(0, 12)}, until all have stopped`, async () => {
+      await runVersion(chartVersion, tag);
+      await assert.rejects(upgraded('rollout.allowDowntime=true'), TOO_OLD);
+      runPods(NAME, '   ');
+      await assert.rejects(upgraded(), TOO_OLD);
+      Object.assign(loggers(running), { replicas: 0 });
+      runPods(NAME, '  -');
+      await assert.rejects(upgraded(), /the pod demo-distributed-logger-2 runs/);
+      runPods(NAME, '');
+      assert.equal(loggers(await upgraded()).replicas, 3);
+      assert.equal(loggers(await upgraded('logger.replicas=null')).replicas, 0);
+    });
+
+  it('refuses an unfinished rollout to 0.11.0', async () => {
+    await runVersion('0.11.0', '0.11.0');
+    get(running, 'Pod', `${NAME}-0`).spec.containers[0].image = 'distributed-logger:0.10.0';
+    await assert.rejects(upgraded(), TOO_OLD);
+  });
+
+  for (const [chartVersion, tag] of [
+    ['0.11.0', '0.11.0'],
+    ['0.11.0', '0.1.57'],
+    ['0.10.0', '0.11.0'],
+    ['main', 'main'],
+  ])
+    it(`accepts loggers of chart ${chartVersion} with the tag ${tag}`, async () => {
+      await runVersion(chartVersion, tag);
+      await upgraded();
+    });
+
+  it('accepts a repeated upgrade, a sidecar of any version, and old loggers of another release', async () => {
+    await runVersion('0.10.0', '0.10.0', 'other');
+    const others = running;
+    await install({ logger: { extraContainers: [{ name: 'proxy', image: 'proxy:0.3.0' }] } });
+    runPods(NAME, '+++');
+    running = [...running, ...others];
+    await upgraded();
   });
 
   it('keeps the present number of loggers if logger.replicas is null', async () => {

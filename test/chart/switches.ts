@@ -813,7 +813,6 @@ export const SWITCHES: Readonly<Record<string, Switch>> = {
   },
   'placement.evict': { value: false, line: 'DLOG_EVICT: "false"', changes: [SETTINGS, LOGGERS] },
   'placement.fewerNodes': { value: true, line: 'DLOG_FEWER_NODES: "true"', changes: [SETTINGS, LOGGERS] },
-  // It matters only where values are missing: reuse-values.test.ts.
   'rollout.strategy': {
     value: 'OnDelete',
     line: 'type: OnDelete',
@@ -821,7 +820,8 @@ export const SWITCHES: Readonly<Record<string, Switch>> = {
   },
   // Only with a running release: running.test.ts.
   'rollout.allowDowntime': { value: true, line: null, changes: [] },
-  valuesRevision: { value: 1, line: null, changes: [] },
+  // Only with --reuse-values: version.test.ts.
+  defaultsOf: { value: { '0.1.0': true }, line: null, changes: [] },
   'monitoring.enabled': {
     value: true,
     line: 'kind: ServiceMonitor',

@@ -1,84 +1,104 @@
-// Compares the chart with its earlier versions: for the same values, fields that Kubernetes refuses to change
-// must be equal. test/e2e/upgrade.test.ts runs the upgrade under load.
+// Compares the chart with that of the last release. For the same values, fields that Kubernetes refuses to change must be equal, and
+// the collector must find its state. test/e2e/upgrade.test.ts runs the upgrade under load.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { earlierCharts } from '../support/earlier-charts.ts';
-import { find, onlyContainer, spec, type Workload } from '../support/manifests.ts';
+import { find, get, onlyContainer } from '../support/manifests.ts';
+import { lastRelease } from '../support/releases.ts';
 import { chartDirectory, type Manifest, manifests, runHelm } from '../support/tools.ts';
+
+const NAME = 'demo-distributed-logger';
+const { chart: last } = await lastRelease();
 
 /** Fields that an API server refuses to change, by kind. */
 const FIXED: Readonly<Record<string, readonly string[]>> = {
   StatefulSet: ['selector', 'serviceName', 'volumeClaimTemplates', 'podManagementPolicy'],
   Deployment: ['selector'],
+  DaemonSet: ['selector'],
   Service: ['clusterIP'],
-};
-
-/** Kubernetes adds these two fields to a claim template that lacks them, so adding them changes nothing. */
-const CLAIM = { apiVersion: 'v1', kind: 'PersistentVolumeClaim' };
-const fixed = (object: Manifest, field: string): unknown => {
-  const value = (object.spec as Workload)[field];
-  return field === 'volumeClaimTemplates'
-    ? (value as object[]).map((claim) => ({ ...CLAIM, ...claim }))
-    : value;
+  RoleBinding: ['roleRef'],
+  ClusterRoleBinding: ['roleRef'],
+  PriorityClass: ['value'],
 };
 
 const template = async (chart: string, parameters: readonly string[]): Promise<Manifest[]> =>
   manifests(await runHelm(['template', 'demo', chart, '--no-hooks', ...parameters]));
 
-for (const [name, earlier] of await earlierCharts())
-  describe(`an upgrade from the chart of ${name}`, () => {
-    const cases: readonly string[][] = [
-      [],
-      ['--set', 'logger.persistence.storageClass=fast,consul.replicas=5,monitoring.enabled=true'],
-      ['--set', 'consul.enabled=false,consul.externalUrls={http://consul:8500},consul.tokenSecret.name=acl'],
-      ['--set', 'fullnameOverride=audit,leaderService.type=NodePort'],
-    ];
-    for (const parameters of cases)
-      it(`changes no immutable field and loses no object: ${parameters.join(' ') || 'no values'}`, async () => {
-        const [before, after] = await Promise.all(
-          [earlier, chartDirectory].map((chart) => template(chart, parameters)),
-        );
-        assert.ok(before && after && before.length > 8);
-        for (const old of before) {
-          const now = find(after, old.kind, old.metadata.name);
-          assert.ok(now, `${old.kind} ${old.metadata.name} is gone`);
-          assert.equal(now.apiVersion, old.apiVersion);
-          for (const field of FIXED[old.kind] ?? [])
-            assert.deepEqual(
-              fixed(now, field),
-              fixed(old, field),
-              `${old.kind} ${old.metadata.name}: ${field}`,
-            );
-        }
-      });
-
-    it('changes nothing in Consul’s pods but their scripts, /tmp and how they rejoin, if Consul’s version stays the same', async () => {
-      const [before, after] = await Promise.all(
-        [earlier, chartDirectory].map((chart) => template(chart, ['--set', 'consul.image.tag=1.19.2'])),
+function assertReplaceable(before: readonly Manifest[], after: readonly Manifest[]): void {
+  assert.ok(before.length > 8);
+  for (const old of before) {
+    const now = get(after, old.kind, old.metadata.name);
+    assert.equal(now.apiVersion, old.apiVersion);
+    for (const field of FIXED[old.kind] ?? [])
+      assert.deepEqual(
+        (now.spec ?? now)[field],
+        (old.spec ?? old)[field],
+        `${old.kind} ${old.metadata.name}: ${field}`,
       );
-      const pod = (objects: readonly Manifest[] = []) =>
-        spec<Workload>(objects, 'StatefulSet', 'demo-distributed-logger-consul').template;
-      for (const template of [pod(before), pod(after)]) {
-        const container = onlyContainer(template);
-        Object.assign(container, { command: null, lifecycle: null });
-        // The command now names that folder's files.
-        container.args = container.args.filter((word) => word !== '-config-dir=/consul/config');
-        container.env = container.env.filter(({ name }) => name !== 'POD_NAMESPACE');
-        container.readinessProbe.exec = null;
-        container.volumeMounts = container.volumeMounts.filter(({ mountPath }) => mountPath !== '/tmp');
-        template.spec.volumes = template.spec.volumes.filter(({ name }) => name !== 'temporary');
-        template.spec.initContainers = template.spec.initContainers?.find(
-          ({ name }) => name !== 'create-tmp',
-        );
-        for (const key of ['checksum/config', 'kubectl.kubernetes.io/default-container'])
-          delete template.metadata.annotations[key];
-      }
-      const config = (objects) => ({
-        ...JSON.parse(find(objects, 'ConfigMap', 'demo-distributed-logger-consul').data['server.json']),
-        retry_join: null,
-        reconnect_timeout: null,
-      });
-      assert.deepEqual(config(after), config(before));
-      assert.deepEqual(pod(after), pod(before));
+  }
+}
+
+const file = (name: string): string => `--values=${last}/${name}`;
+const PODS = [file('values-pods.yaml')];
+const REMOTE = [
+  file('values-remote.yaml'),
+  '--set=collector.endpoint=https://logs.test,collector.clusterName=prod,collector.tokenSecret.name=token',
+];
+
+describe('an upgrade from the last release', () => {
+  for (const parameters of [
+    [],
+    ['--set=logger.persistence.storageClass=fast,consul.replicas=5,monitoring.enabled=true'],
+    ['--set=consul.enabled=false,consul.externalUrls={http://consul:8500},consul.tokenSecret.name=acl'],
+    ['--set=fullnameOverride=audit,leaderService.type=NodePort'],
+    PODS,
+    REMOTE,
+    [file('values-one-node.yaml')],
+    [file('values-secure.yaml')],
+    [file('values.yaml')],
+    [file('values.yaml'), ...PODS],
+  ])
+    it(`changes no immutable field and loses no object: ${parameters.join(' ').replaceAll(`${last}/`, '') || 'no values'}`, async () => {
+      assertReplaceable(await template(last, parameters), await template(chartDirectory, parameters));
     });
+
+  it('restarts no Consul server, if Consul’s version stays the same', async () => {
+    const podOf = async (chart: string) =>
+      get(await template(chart, ['--set=consul.image.tag=1.22.7']), 'StatefulSet', `${NAME}-consul`).spec
+        .template;
+    assert.deepEqual(await podOf(chartDirectory), await podOf(last));
   });
+
+  for (const [name, parameters] of Object.entries({ local: PODS, remote: REMOTE })) {
+    it(`changes only the version of a ${name} built-in collector`, async () => {
+      const collectorOf = async (chart: string) => {
+        const objects = await template(chart, [...parameters, '--set=image.tag=custom']);
+        return objects
+          .filter(({ metadata }) => metadata.labels['app.kubernetes.io/component'] === 'collector')
+          .map((object) => ({ ...object, metadata: { ...object.metadata, labels: null } }));
+      };
+      const before = await collectorOf(last);
+      assert.ok(find(before, 'DaemonSet', `${NAME}-collector`));
+      assert.deepEqual(await collectorOf(chartDirectory), before);
+    });
+
+    it(`gives the state, the user and the Events position of a ${name} OpenTelemetry Collector to the built-in one`, async () => {
+      const before = await template(last, [...parameters, '--set=collector.builtin=false']);
+      const after = await template(chartDirectory, parameters);
+      assertReplaceable(before, after);
+      const podsOf = (kind: string, part: string) =>
+        [before, after].map((objects) => get(objects, kind, `${NAME}-${part}`).spec.template);
+      const [oldNode, node] = podsOf('DaemonSet', 'collector');
+      const [collector] = oldNode.spec.containers;
+      assert.match(collector.image, /^otel\//);
+      assert.deepEqual({ ...node.spec, containers: [] }, { ...oldNode.spec, containers: [] });
+      for (const field of ['name', 'ports', 'resources', 'securityContext', 'volumeMounts'])
+        assert.deepEqual(onlyContainer(node)[field], collector[field], field);
+
+      const [oldEvents, events] = podsOf('Deployment', 'events');
+      const watcher = oldEvents.spec.containers.find((one) => one.name === 'watcher');
+      assert.equal(onlyContainer(events).args.at(-1), watcher.args.at(-1));
+      // Helm would reset data that the chart renders.
+      assert.equal(get(after, 'ConfigMap', watcher.args.at(-1)).data, undefined);
+    });
+  }
+});

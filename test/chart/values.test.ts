@@ -235,13 +235,21 @@ describe('the values of the chart', () => {
     const values = parse(await readFile(`${chartDirectory}/values.yaml`, 'utf8')) as object;
     const schema = JSON.parse(await readFile(`${chartDirectory}/values.schema.json`, 'utf8')) as Schema;
     const definitions = (schema as { definitions: Record<string, Schema> }).definitions;
+    // `enabled` is for a chart that has this one among its dependencies. The others are in values files of 0.11.0.
+    const withoutDefault = [
+      'enabled',
+      'valuesRevision',
+      'collector.builtin',
+      'collector.image',
+      'collector.extraConfig',
+    ].map((path) => `values.${path}`);
     const compare = (given: object, named: Schema, path: string): void => {
       const referred = definitions[named.$ref?.replace('#/definitions/', '') ?? ''];
       const { properties, additionalProperties } = referred ?? named;
       if (!properties) return; // one value, though a map
-      // `global` has values of other charts too; `enabled` is for a chart that has this one among its dependencies.
+      // `global` has values of other charts too.
       assert.equal(additionalProperties, path === 'values.global' ? undefined : false, path);
-      const names = Object.keys(properties).filter((name) => path !== 'values' || name !== 'enabled');
+      const names = Object.keys(properties).filter((name) => !withoutDefault.includes(`${path}.${name}`));
       assert.deepEqual(Object.keys(given).sort(), names.sort(), path);
       for (const [name, inner] of Object.entries(given))
         if (inner !== null && typeof inner === 'object' && !Array.isArray(inner))

@@ -12,6 +12,7 @@ nothing runs, and its part may change.
 {{- if ne .metadata.name $fullname -}}
 {{- fail (printf "the loggers of this release are the StatefulSet %s; under the name %s they would begin an empty log on new volumes. Set fullnameOverride=%s, or install another release" .metadata.name $fullname .metadata.name) -}}
 {{- end -}}
+{{- include "distributed-logger.checkRunningVersion" (list $ .) -}}
 {{- include "distributed-logger.checkVolume" (list . "logger" $.Values.logger) -}}
 {{- include "distributed-logger.checkAtOnce" (list . "peers.tls" "/secrets/peer-tls" $.Values.peers.tls.secretName) -}}
 {{- $cluster := include "distributed-logger.cluster" $ -}}

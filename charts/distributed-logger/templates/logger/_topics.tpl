@@ -34,11 +34,20 @@ the pattern's limit is a default, which a larger one from before the pattern rep
 {{- $topics = append $topics . -}}
 {{- end -}}
 {{- end -}}
-{{- /* A retention needs format level 5, and an upgrade must not raise the level. So only a log that has it anyway gets the audit's topic unasked. */ -}}
-{{- $hasRetention := regexMatch `"(retention\.(ms|bytes)|budget\.bytes)":[^n]` (list $topics (omit $collected "__audit") | toJson) -}}
-{{- if not (or $hasRetention (ne (include "distributed-logger.bucketUrl" . | default "off") "off")) }}{{ $_ := unset $collected "__audit" }}{{ end -}}
 {{- range $name, $settings := $collected }}{{ $topics = append $topics (dict "name" $name "settings" $settings) }}{{ end -}}
 {{- toJson $topics -}}
+{{- end -}}
+
+{{/* Takes (list <values> <defaults>). Not `merge`, which would replace false, 0 and "". */}}
+{{- define "distributed-logger.addMissing" -}}
+{{- $values := index . 0 -}}
+{{- range $name, $default := index . 1 -}}
+{{- if not (hasKey $values $name) -}}
+{{- $_ := set $values $name $default -}}
+{{- else if and (kindIs "map" $default) (kindIs "map" (get $values $name)) -}}
+{{- include "distributed-logger.addMissing" (list (get $values $name) $default) -}}
+{{- end -}}
+{{- end -}}
 {{- end -}}
 
 {{/*
