@@ -322,7 +322,7 @@ export const loggerSettings = {
     'DLOG_MERGE',
     'auto',
     ['auto', 'true', 'false'],
-    'Whether small batches are merged and compressed. The first merge raises the format level, so auto starts merging only in a log that was created by version 0.4.0 or later',
+    'Whether small batches are merged and compressed. auto means true',
   ),
   mergeAfterMs: time(
     'DLOG_MERGE_AFTER_MS',

@@ -16,7 +16,7 @@ import {
   whole,
 } from '../lib/shapes.ts';
 import { ITEMS_PER_STEP, inTurns, type Steps } from '../lib/turns.ts';
-import { FORMAT } from '../log/index.ts';
+import { FORMAT, FORMAT_MIN } from '../log/index.ts';
 import { VERSION } from '../version.ts';
 import { areExtents, type Extent } from './extents.ts';
 import { copyKeyOf } from './keys.ts';
@@ -42,14 +42,14 @@ export interface Milestone {
 
 export interface Backup extends Milestone {
   readonly version: number;
-  /** The first release that reads this version, which an older program cannot know. Missing in version 1. */
+  /** The first release that reads this version, which an older program cannot know. Stored data: version 1 lacks it. */
   readonly needs?: string | undefined;
   readonly cluster: string;
   /** The backup that this one continues. */
   readonly parent: string | null;
   /** The backup of another log that this log began with. */
   readonly origin: string | null;
-  /** With an origin: the log time of this log's first backup. Version 0.3.0 leaves it out. */
+  /** With an origin: the log time of this log's first backup. Stored data: 0.3.0 left it out. */
   readonly beganMs?: number | undefined;
   /** The folders of that log and of its own origins, each with its URL; null if that is the URL of this backup. */
   readonly sources: Readonly<Record<string, string | null>>;
@@ -65,12 +65,13 @@ export interface Backup extends Milestone {
   readonly partitions: readonly SavedPartition[];
 }
 
-/** From level 9 on, a backup's version is its format level. Every release refuses an unknown version before it reads anything else. */
+/** A backup's version is its format level. Every release refuses an unknown version before it reads anything else. */
 const FIRST_RELEASES: ReadonlyMap<number, string> = new Map([[FORMAT.namespaces, '0.6.0']]);
 
-/** Lower levels keep version 1, so that the releases which open them also read their backups. */
-export const versionAt = (format: number): Pick<Backup, 'version' | 'needs'> =>
-  format < FORMAT.namespaces ? { version: 1 } : { version: format, needs: FIRST_RELEASES.get(format) };
+export function versionAt(format: number): Pick<Backup, 'version' | 'needs'> {
+  const version = Math.max(format, FORMAT_MIN);
+  return { version, needs: FIRST_RELEASES.get(version) };
+}
 
 /** A later release has written the backup. That is no damage, so nothing may take an older backup in its place. */
 export class NewerBackup extends LoggerError {

@@ -5,7 +5,6 @@ import { batchesOf, readHeader } from '../batch/index.ts';
 import { loopShare } from '../lib/loop-share.ts';
 import {
   type Command,
-  FORMAT,
   type LogOffset,
   localFirstOf,
   type PartitionPacks,
@@ -183,8 +182,8 @@ export class Expiry {
 
   /** A pack of a quiet partition may gather records for years, so it cannot wait until the last of them is old. */
   async #packedSince(place: PartitionPlace, { maxAgeMs }: Retention, nowMs: number): Promise<TopicOffset> {
-    const { format, packs } = this.#parts.log.tables.committed;
-    if (maxAgeMs === 0 || format < FORMAT.merged || packs.of(place).packs.length === 0) return 0;
+    const { packs } = this.#parts.log.tables.committed;
+    if (maxAgeMs === 0 || packs.of(place).packs.length === 0) return 0;
     const offset = await this.#firstSince(place, nowMs - maxAgeMs, AGE_SLACK * maxAgeMs);
     return Math.min(offset, this.#parts.log.partition(place).committed.packedBelow);
   }

@@ -11,7 +11,6 @@ export {
   type KeepSettings,
   leavesBucket,
   type MemberSettings,
-  mayMerge,
   type Retention,
   sharesStore,
   takesBucket,

@@ -5,7 +5,6 @@ import { batchesOf, endOffsetOf, readHeader } from '../batch/index.ts';
 import type { Share } from '../lib/turns.ts';
 import {
   BEGIN_PACKS,
-  FORMAT,
   localFirstOf,
   type OffsetSpan,
   type PartitionPlace,
@@ -72,9 +71,7 @@ export class Merger {
       ? this.#linesDueBelow(place, afterMs)
       : this.#payingBelow(place, afterMs, pace));
     if (until === null) return;
-    const { format, packs } = log.tables.committed;
-    if (format < FORMAT.merged || !packs.isUsed)
-      await appends.command({ format: FORMAT.merged }, BEGIN_PACKS);
+    if (!log.tables.committed.packs.isUsed) await appends.command(BEGIN_PACKS);
     // The log's retention may have deleted records without a command. Expiry must first say so, or the table would ignore the pack.
     if (log.partition(place).first > log.partition(place).committed.start) return;
     while (this.#unmergedFrom(place) < until && pace.mayWrite()) {
@@ -89,7 +86,7 @@ export class Merger {
   }
 
   #usesColumns({ settings }: Partition): boolean {
-    return settings.otlpFormat === 'line' && this.#parts.log.tables.committed.format >= FORMAT.pods;
+    return settings.otlpFormat === 'line';
   }
 
   /** Columns always pay, and most in large batches. So once any line is due, all are. Null before that. */

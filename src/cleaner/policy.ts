@@ -105,23 +105,6 @@ export const sharesStore = (own: KeepSettings, members: readonly MemberSettings[
   members.filter((member) => typeof member !== 'string' && member.store === own.store).length >=
   majorityOf(members.length);
 
-/** `DLOG_MERGE`. */
-export type MergeSetting = 'auto' | 'true' | 'false';
-
-/**
- * Whether the leader may merge. The first merge raises the format level, which an upgrade alone must not do. So it needs the consent of a
- * majority, and of every member that has been heard. `consents` has undefined for the others.
- */
-export function mayMerge(
-  own: MergeSetting,
-  consents: readonly (boolean | undefined)[],
-  hasMerged: boolean,
-): boolean {
-  if (own === 'false') return false;
-  const hasMajority = consents.filter((consent) => consent).length >= majorityOf(consents.length);
-  return hasMerged || (hasMajority && !consents.includes(false));
-}
-
 /** Infinity means no limit. */
 export interface Limits {
   readonly ageMs: number;

@@ -4,7 +4,7 @@ import { LoggerError } from '../errors.ts';
 import { binarySearch } from '../lib/binary-search.ts';
 import { loopShare } from '../lib/loop-share.ts';
 import { isCrowded } from '../lib/volume.ts';
-import { erasureIn, FORMAT, type LogOffset, type SegmentSpan, type TopicOffset } from '../log/index.ts';
+import { erasureIn, type LogOffset, type SegmentSpan, type TopicOffset } from '../log/index.ts';
 import type { Pace } from './pace.ts';
 import type { Packer } from './packer.ts';
 import { type CleanerParts, type Partition, partitionsOf, SupersededError } from './parts.ts';
@@ -41,7 +41,6 @@ export interface Pressure extends Due {
   readonly leisureBytes?: number;
   /** The size of the segments after the oldest, as a multiple of the log's limit. */
   readonly fill?: number;
-  readonly isMerged?: boolean;
   readonly reclaimMinBytes: number;
 }
 
@@ -49,9 +48,9 @@ export interface Pressure extends Due {
 export function paysToReclaim(segments: readonly Weighed[], pressure: Pressure): boolean {
   const [oldest] = segments;
   const isOverSize = oldest !== undefined && oldest.end <= pressure.bySizeBelow;
-  const { isTight, leisureBytes = 0, fill = 0, isMerged } = pressure;
+  const { isTight, leisureBytes = 0, fill = 0 } = pressure;
   const isUrgent = isOverSize || isTight || fill > FILL_MAX;
-  const usualCopies = isMerged && fill >= 1 ? COPIES_WHEN_MERGED : 1;
+  const usualCopies = fill >= 1 ? COPIES_WHEN_MERGED : 1;
   let wantedBytes = 0;
   let freedBytes = 0;
   return segments.some((segment) => {
@@ -172,10 +171,6 @@ export class Reclaimer {
     return log.tables.committed.packs.floor.offset > floor;
   }
 
-  get #isMerged(): boolean {
-    return this.#parts.log.tables.committed.format >= FORMAT.merged;
-  }
-
   /** Once the log has only these segments. Those before them are about to go. */
   #isCrowded(segments: readonly SegmentSpan[]): boolean {
     const { log } = this.#parts;
@@ -191,8 +186,7 @@ export class Reclaimer {
     const { reclaimMinBytes } = sizes;
     const restedMs = replicated.time.now() - (segments[0]?.maxTimestampMs ?? 0);
     const isPaused = replicated.time.now() - this.appendedMs >= PAUSE_MS;
-    const leisureBytes =
-      this.#isMerged && (isPaused || this.#isCrowded(segments)) ? restedMs * LEISURE_BYTES_PER_MS : 0;
+    const leisureBytes = isPaused || this.#isCrowded(segments) ? restedMs * LEISURE_BYTES_PER_MS : 0;
     if (log.isNearlyFull) this.#fullAt = log.end;
     // Each step appends a command with all ends. If that looked like space to be won, reclaiming could go on for ever.
     const last = segments.at(-1);
@@ -203,7 +197,7 @@ export class Reclaimer {
     );
     const old = segments.filter(({ base }) => base < this.#fullAt);
     const fill = maxBytes && segments.slice(1).reduce((sum, { sizeBytes }) => sum + sizeBytes, 0) / maxBytes;
-    const pressure = { ...due, isTight, isMerged: this.#isMerged, leisureBytes, fill };
+    const pressure = { ...due, isTight, leisureBytes, fill };
     return (
       paysToReclaim(net, { ...pressure, reclaimMinBytes }) ||
       paysWhenFull(old, { roomBytes: log.roomForPacksBytes, reclaimMinBytes })
@@ -276,7 +270,7 @@ export class Reclaimer {
       if (from === null) return;
       const needed = Math.max(end, from + 1, log.partition(place).committed.start + 1);
       const until = Math.min(log.isTight ? needed : Infinity, log.tables.commitOf(place.number));
-      const isSmall = !log.isTight && (this.#isMerged || !pace.isPressed());
+      const isSmall = !log.isTight;
       const to = await this.#packer.pack(partition, { from, until, isSmall });
       // A deleted partition has no packs and no records, and would be moved for ever.
       if (to <= from) throw new SupersededError();

@@ -331,8 +331,6 @@ export const REBUILD = object({
 /** Offsets in doubt, as the obstacle in the status names them: the first and the last. */
 export const OFFSET_RANGE = /^\d{1,16}-(\d{1,16}|end)$/;
 
-export const FORMAT_RAISED = object({ level: { ...positive, description: 'The format level of the log' } });
-
 export const GIVEN_UP = object({ id: { ...text, description: 'The logger that now runs for leader' } });
 
 /** How long a request for a backup waits for it. */

@@ -5,7 +5,6 @@ import { ERRORS } from '../errors.ts';
 import {
   BACKUP_MADE,
   ERASURE,
-  FORMAT_RAISED,
   GIVEN_UP,
   HISTORY,
   LEADER,
@@ -291,7 +290,6 @@ export const SCHEMAS = {
   Membership: MEMBERSHIP,
   Rebuild: REBUILD,
   GivenUp: GIVEN_UP,
-  FormatRaised: FORMAT_RAISED,
   BackupMade: BACKUP_MADE,
   ErasurePlan: ERASURE_PLAN,
   ErasureState: ERASURE,

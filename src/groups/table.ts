@@ -236,6 +236,7 @@ export class GroupTable {
 
   /** Call it for each internal command of the log, in order. `timeMs` is the time of its record. */
   apply(command: GroupCommand, timeMs: number): void {
+    // `raiseTo` in log/format/commands.ts relies on this return, which also skips the expiry.
     if (badField(command, COMMAND) !== null) return;
     const { commitOffsets, deleteOffsets, setMembers, deleteGroup } = command;
     if (commitOffsets) this.#commit(commitOffsets, timeMs);

@@ -111,6 +111,12 @@ export class DurableLog implements SharedLog {
     return headroomBytes > 0 && diskSpace.canSpare(headroomBytes);
   }
 
+  /** Whether records would still fit after a command. The first command of a log makes it keep a headroom. */
+  get hasRoomToRaise(): boolean {
+    const { content, diskSpace } = this.#parts;
+    return diskSpace.canSpare(content.headroomWithTopicsBytes(diskSpace.capacityBytes));
+  }
+
   get roomToCompactBytes(): number {
     return this.#parts.diskSpace.roomToCompactBytes;
   }

@@ -24,12 +24,12 @@ export {
   encodeCommands,
   INTERNAL_TOPIC,
   levelOfCommands,
-  NARROW_PARTITIONS_MAX,
   PARTITIONS_MAX,
+  raiseTo,
   TOPIC_PARTITIONS_MAX,
 } from './format/commands.ts';
 export * from './format/erasure.ts';
-export { assertKnownAttributes, FORMAT, FORMAT_MAX } from './format/levels.ts';
+export { assertKnownAttributes, FORMAT, FORMAT_MAX, FORMAT_MIN } from './format/levels.ts';
 export { decodePack, encodePack } from './format/pack-batch.ts';
 export { BEGIN_PACKS } from './format/pack-commands.ts';
 export {

@@ -28,8 +28,6 @@ export function reset(parts: LogParts, request: ResetRequest): Promise<void> {
     reader.isResetting = true;
     await reader.closeIdleFiles();
     await replaceLog(disk, directory, request, (values) => mark.save(values));
-    // The request has replaced a fence.
-    await format.storeIfRoom();
     content.restart(request.first, request.epochs, tables);
     reader.isResetting = false;
     reader.damage = null;

@@ -108,7 +108,7 @@ export type DeletedTopic = Pick<Topic, 'name' | 'id' | 'createdAt'>;
 
 /** The tables as of one offset of the log. */
 export interface TablesAt extends TopicSet {
-  /** The last topics that clients have deleted, oldest first. Versions before 0.7.0 do not add to them. */
+  /** The last topics that clients have deleted, oldest first. Stored data: snapshots from before 0.7.0 lack them. */
   readonly deletedTopics: readonly DeletedTopic[];
   /** The format level that the commands have agreed on. */
   readonly format: number;
@@ -120,8 +120,8 @@ export interface TablesAt extends TopicSet {
   /** Null unless the log is saved to a bucket. */
   readonly bucket: PlacedBucketState | null;
   /**
-   * The log time of a partition's last record; 0 if it has never had one. Infinity if it is unknown: for the default topic, below
-   * `FORMAT.pods`, and until the next record after a snapshot of version 0.5.0.
+   * The log time of a partition's last record; 0 if it has never had one. Infinity if it is unknown, as for the default topic.
+   * Stored data: it is also unknown for records from below `FORMAT.pods`, or from before a snapshot of 0.5.0.
    */
   lastLogMsOf(number: number): number;
   /** Whether a batch may have this partition number. */
@@ -138,9 +138,7 @@ export interface LogTables {
   readonly guardsDeletion: boolean;
   /** The partition that has this number at the end of the log. */
   placeOf(number: number): PartitionPlace;
-  /** A number below 511 for a new topic; null if the log has batches of each. */
-  freeNumber(first: LogOffset): number | null;
-  /** So many numbers that no partition has or can get back by a truncation; null if there are fewer. Needs `FORMAT.partitions`. */
+  /** So many numbers that no partition has or can get back by a truncation; null if there are fewer. */
   freeNumbers(count: number): number[] | null;
   /** Topic offset after the last committed record. */
   commitOf(number: number): TopicOffset;
@@ -170,7 +168,7 @@ export interface PartitionPacks {
   readonly firstOffset?: TopicOffset;
   /** No offset below it can be read. */
   readonly start: TopicOffset;
-  /** The last offsets below `start` that clients have deleted, in order. Others expired, or were deleted under a version before 0.7.0. */
+  /** The last offsets below `start` that clients have deleted, in order. Others expired. Stored data: versions before 0.7.0 recorded none. */
   readonly trimmed?: readonly OffsetSpan[];
   /** Offsets from `start` to below it are in packs, or else in the bucket. The others are where they were appended. */
   readonly packedBelow: TopicOffset;

@@ -3,7 +3,7 @@
 import { totalmem } from 'node:os';
 import pino from 'pino';
 import { type Access, type ApiMetrics, createApi, knownHosts } from '../api/index.ts';
-import { type KeepSettings, mayMerge } from '../cleaner/index.ts';
+import type { KeepSettings } from '../cleaner/index.ts';
 import { ConfigError, loggerSettings, readConfig, unknownVariables } from '../config.ts';
 import type { BucketStatus } from '../contract/index.ts';
 import { limitGarbage } from '../engine.ts';
@@ -22,7 +22,6 @@ import {
   retentionWarnings,
   segmentSizeOf,
 } from '../limits.ts';
-import { FORMAT } from '../log/index.ts';
 import { MemoryBudget } from '../memory/memory-budget.ts';
 import type { HeartbeatThread } from '../peers/index.ts';
 import type { Searches } from '../search/index.ts';
@@ -166,7 +165,7 @@ async function build(
   const rename = (to: string): Promise<void> => service.topics.renameDefault(to);
   const keeps = keepSettingsOf(config, bucket?.url, process.env);
   const agreements = await agree(
-    { config, out, log: opened.log, isNew: opened.recovered.created, transport, replicated, keeps, rename },
+    { config, out, log: opened.log, transport, replicated, keeps, rename },
     stack,
   );
   const storage = storageOf(context, replicated, agreements, keeps, stack);
@@ -256,11 +255,8 @@ function storageOf(
     limits: config,
     own,
     members: () => profiles.keepSettings,
-    mergeAfterMs: () =>
-      mayMerge(config.merge, profiles.mergeConsents, opened.log.format >= FORMAT.merged)
-        ? config.mergeAfterMs
-        : null,
-    formatObstacle: (level, cause) => format.obstacle(level, cause),
+    mergeAfterMs: () => (config.merge === 'false' ? null : config.mergeAfterMs),
+    formatObstacle: (level) => format.obstacle(level),
     report: (level, text) => out[level]({ event: 'storage' }, text),
     onAppended: (records, bytes) => {
       metrics.records.inc(records);
@@ -268,7 +264,10 @@ function storageOf(
       recent.stored(bytes);
     },
   };
-  return new Storage(parts, ending.signal);
+  const storage = new Storage(parts, ending.signal);
+  // Not at once: the driver is in the middle of a step. After a failure, the job of the same name tries again and reports it.
+  replicated.onRole(() => queueMicrotask(() => void storage.raiseFormat().catch(() => {})));
+  return storage;
 }
 
 /** The service behind the APIs, and the printer that follows the same log. */
@@ -276,7 +275,7 @@ function serviceOf(
   { config, self, out, stdout, opened, metrics, recent, health, memory }: LoggerContext,
   kubernetes: Kubernetes,
   { election, replicated, history, reports, label, transport }: Cluster,
-  { format, defaultTopic, profiles }: Agreements,
+  { defaultTopic, profiles }: Agreements,
   given: Pick<Storage, 'appends' | 'budgetProblem'> &
     Placement & { readonly bucket: () => BucketStatus | null },
 ): Service {
@@ -325,7 +324,6 @@ function serviceOf(
     ...given,
     defaultTopic,
     format: () => opened.log.format,
-    formatObstacle: (level, cause) => format.obstacle(level, cause),
     onRead: (records) => metrics.recordsRead.inc(records),
   });
 }

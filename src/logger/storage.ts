@@ -19,7 +19,7 @@ import { LoggerError, messageOf } from '../errors.ts';
 import type { Clock } from '../lib/clock.ts';
 import { spacedOut } from '../lib/periodic.ts';
 import { type Job, Runner } from '../lib/runner.ts';
-import { type DurableLog, FORMAT } from '../log/index.ts';
+import type { DurableLog } from '../log/index.ts';
 import { Appends, type AppendsParts } from '../service/index.ts';
 import type { ReplicationDriver } from './driver/index.ts';
 
@@ -30,7 +30,7 @@ export interface StorageParts extends Pick<AppendsParts, 'formatObstacle' | 'lim
   readonly own: KeepSettings;
   /** What each member has announced, this logger included. */
   readonly members: () => readonly MemberSettings[];
-  /** Records of the open segment are merged at this age. Null while this logger may not merge. */
+  /** Records of the open segment are merged at this age. Null if merging is off. */
   readonly mergeAfterMs: () => number | null;
   readonly report: (level: 'warn' | 'error', text: string) => void;
   /** For the simulation, whose logs are tiny. */
@@ -122,6 +122,7 @@ export class Storage {
   jobs(everyMs = 1000): Job[] {
     const { cleaner, retention } = this;
     return [
+      { name: 'Raising the format level', everyMs, work: () => this.raiseFormat() },
       { name: 'Removing old segments', everyMs, work: () => this.#retain() },
       { name: 'Expiry', everyMs, work: this.#overAll(() => cleaner.expire(retention())) },
       { name: 'Expiry in the bucket', everyMs, work: this.#overAll(() => cleaner.expireSaved(retention())) },
@@ -132,6 +133,12 @@ export class Storage {
       { name: 'Leaving the bucket', everyMs, work: () => this.#leaveBucket() },
       { name: 'Comparing the retention', everyMs, work: async () => this.#explain() },
     ];
+  }
+
+  /** Raises a new or older log if this logger leads. On a nearly full volume it waits, because the command would take space from records. */
+  async raiseFormat(): Promise<void> {
+    const { log, replicated } = this.#parts;
+    if (replicated.role.kind === 'leader' && log.hasRoomToRaise) await this.appends.raiseFormat();
   }
 
   /** For a job that looks at every partition. Thousands may be silent, so it runs less often unless space is at stake. */
@@ -156,8 +163,8 @@ export class Storage {
 
   #merge(): Promise<void> {
     const afterMs = this.#parts.mergeAfterMs();
-    const isAllowed = afterMs !== null && this.#parts.formatObstacle(FORMAT.merged) === null;
-    return this.cleaner.merge(isAllowed ? { afterMs, getsLines: this.getsLines } : null, this.retention());
+    const order = afterMs === null ? null : { afterMs, getsLines: this.getsLines };
+    return this.cleaner.merge(order, this.retention());
   }
 
   /** Warns once if this logger's settings are not those in force. */

@@ -18,18 +18,19 @@ import {
   type Command,
   encodeCommands,
   encodePack,
-  FORMAT,
+  FORMAT_MIN,
   type Log,
   levelOfCommands,
+  raiseTo,
   type TopicSettings,
 } from '../log/index.ts';
 import type { ReplicatedLog } from './replicated-log.ts';
-import type { AddressedBatch, Cause, OfferedBatch } from './types.ts';
+import type { AddressedBatch, OfferedBatch } from './types.ts';
 
 export interface AppendsParts {
   readonly log: Pick<Log, 'lastTimestampMs' | 'tables' | 'judge'>;
   /** Why the log cannot rise to this format level; null if it can, or has. */
-  readonly formatObstacle: (level: number, cause?: Cause) => string | null;
+  readonly formatObstacle: (level: number) => string | null;
   readonly replicated: Pick<ReplicatedLog, 'propose' | 'proposeAll' | 'time'>;
   /** The error for an append to the partition with this number while too much is kept; otherwise null. */
   readonly lackOfRoom: (number: number, isTombstones: boolean) => LoggerError | null;
@@ -81,25 +82,39 @@ export class Appends {
 
   /** Returns the format level that the commands need. Throws topics-unsupported if the log cannot rise to it. */
   requireLevelOf(...commands: readonly Command[]): number {
-    const level = levelOfCommands(commands);
+    const level = Math.max(FORMAT_MIN, levelOfCommands(commands));
     const obstacle = this.#parts.formatObstacle(level);
     if (obstacle !== null) throw new LoggerError('topics-unsupported', obstacle);
     return level;
   }
 
-  /** Appends commands that change the topics or the consumer groups, as one batch. Raises the format level if they need it. */
+  /** Appends commands that change the topics or the consumer groups, as one batch. */
   async command(...commands: readonly Command[]): Promise<void> {
-    const { log, replicated } = this.#parts;
     const level = this.requireLevelOf(...commands);
-    const isAgreed = level <= Math.max(log.tables.atEnd.format, FORMAT.topics);
-    const all = isAgreed ? commands : [{ format: level }, ...commands];
-    await this.#withinDeadline(replicated.propose(encodeCommands(all, this.#time()), all.length, null));
+    await this.#proposeAtLevel(level, commands.length, (timeMs) => encodeCommands(commands, timeMs));
   }
 
-  /** Appends a pack of these batches. The log has its format level already. */
+  /** Appends a pack of these batches. */
   async pack(pack: NonNullable<Command['pack']>, batches: Buffer): Promise<void> {
-    await this.#withinDeadline(
-      this.#parts.replicated.propose(encodePack(pack, batches, this.#time()), 1, null),
+    await this.#proposeAtLevel(FORMAT_MIN, 1, (timeMs) => encodePack(pack, batches, timeMs));
+  }
+
+  /** Raises the log to the level that this version writes. Records need not wait for that, because they are valid at every level. */
+  async raiseFormat(): Promise<void> {
+    const { log, replicated } = this.#parts;
+    if (log.tables.atEnd.format >= FORMAT_MIN) return;
+    const raise = encodeCommands([raiseTo(FORMAT_MIN)], this.#time());
+    await this.#withinDeadline(replicated.propose(raise, 1, null));
+  }
+
+  /** Appends a batch of the internal topic. If the log is below `level`, the raise goes first, and the log takes both or neither. */
+  #proposeAtLevel(level: number, count: number, encode: (timeMs: number) => Buffer): Promise<AppendResult> {
+    const { log, replicated } = this.#parts;
+    const timeMs = this.#time();
+    return this.#withinDeadline(
+      log.tables.atEnd.format >= level
+        ? replicated.propose(encode(timeMs), count, null)
+        : replicated.proposeAll([encodeCommands([raiseTo(level)], timeMs), encode(timeMs)]),
     );
   }
 

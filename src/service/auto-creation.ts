@@ -59,7 +59,7 @@ export class AutoCreation {
   #begin(name: string, origin: Origin): Promise<ServedTopic | null> | null {
     if (this.#running.size >= AUTO_CREATIONS_MAX) return null;
     const creation = this.#topics
-      .create(name, { origin, partitions: this.#topics.defaultPartitions, isAutomatic: true })
+      .create(name, { origin, partitions: this.#topics.defaultPartitions })
       .then(
         ({ topic }) => topic,
         (error: unknown) => {

@@ -12,19 +12,16 @@ import type {
 } from '../contract/index.ts';
 import { LoggerError } from '../errors.ts';
 import type { Clock } from '../lib/clock.ts';
-import { FORMAT, FORMAT_MAX } from '../log/index.ts';
+import { FORMAT_MAX } from '../log/index.ts';
 import { majorityOf } from '../replica/index.ts';
 import type { AdmissionLimits } from './admission.ts';
-import type { AppendsParts } from './appends.ts';
 import { caughtUp, reachedOrRuledOut } from './certainty.ts';
 import type { Operator } from './operator.ts';
 import type { TopicsParts } from './topics.ts';
 import type { Cluster, ServedTopic } from './types.ts';
 import { LeaderWait } from './waiters.ts';
 
-export interface ClusterParts
-  extends Pick<TopicsParts, 'log' | 'replicated' | 'waiters' | 'appends'>,
-    Pick<AppendsParts, 'formatObstacle'> {
+export interface ClusterParts extends Pick<TopicsParts, 'log' | 'replicated' | 'waiters'> {
   readonly clock: Clock;
   readonly limits: Pick<AdmissionLimits, 'maxPendingRequests'>;
   readonly id: string;
@@ -102,7 +99,7 @@ export class ClusterAccess implements Cluster {
   }
 
   get storesCompressed(): boolean {
-    return this.#parts.formatObstacle(FORMAT.topics) === null;
+    return true;
   }
 
   leadership(): ReturnType<Cluster['leadership']> {
@@ -157,14 +154,6 @@ export class ClusterAccess implements Cluster {
 
   rebuildRegister(empty: boolean): Promise<void> {
     return this.#parts.operator.rebuildRegister(empty);
-  }
-
-  async raiseFormat(level: number): Promise<number> {
-    const { log, appends } = this.#parts;
-    if (level > FORMAT_MAX)
-      throw new LoggerError('invalid-request', `this version knows the format levels up to ${FORMAT_MAX}`);
-    if (level > log.tables.committed.format) await appends.command({ format: level });
-    return log.tables.committed.format;
   }
 
   giveUp(offsets: string): void {

@@ -114,7 +114,6 @@ async function apply(
       settings,
       pattern,
       isDeclared: !pattern,
-      isAutomatic: true,
     });
     return onChange(name, `Created the declared topic ${name}, which was missing`);
   }
@@ -130,5 +129,5 @@ async function apply(
     );
   }
   if (partitions !== undefined && partitions !== topic.partitions.length)
-    await service.topics.addPartitions(name, partitions, { isAutomatic: true });
+    await service.topics.addPartitions(name, partitions);
 }

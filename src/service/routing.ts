@@ -5,32 +5,28 @@ import { LoggerError } from '../errors.ts';
 import { remembered } from '../lib/bounded-cache.ts';
 import type { Clock } from '../lib/clock.ts';
 import { TOPIC_NAME } from '../lib/text.ts';
-import { FORMAT, NARROW_PARTITIONS_MAX, PARTITIONS_MAX, type PartitionPlace } from '../log/index.ts';
+import { PARTITIONS_MAX, type PartitionPlace } from '../log/index.ts';
 import { OF_PATTERN, takesRoutedLines } from './ownership.ts';
 import type { TopicParts } from './partition-access.ts';
-import type { Cause, ServedTopic, Topics } from './types.ts';
+import type { ServedTopic, Topics } from './types.ts';
 
 /** Routing leaves this many partitions for the topics that people create. */
 export const SPARE_PARTITIONS = 100;
-/** Below so many partitions, every key gets a topic, at any format level. */
-export const ROUTED_PARTITIONS_MIN = NARROW_PARTITIONS_MAX - SPARE_PARTITIONS;
+/** Stored data: below format level 9, keys got no topic once the log had this many partitions, and their records are in the parent. */
+export const ROUTED_PARTITIONS_MIN = 410;
 /** Longer than a request takes from finding its topic to its append. */
 export const UNUSED_MS = 60_000;
 /** Empty topics that stay, so that a key which returns continues its offsets. Those with a group's offset stay besides. */
 const EMPTY_TOPICS_MAX = 1000;
 /** Empty topics give way until this many partitions are free for new keys. */
 export const READY_PARTITIONS = 500;
-/** A warning comes this many topics early, because lines that went to the parent stay there. */
-const NOTICE_PARTITIONS = 50;
 /** The remote clusters share this part of the partitions equally, so none can take the topics of another cluster's namespaces. */
 const REMOTE_SHARE = 1 / 2;
-const AUTOMATIC: Cause = { isAutomatic: true };
 const DELETED_AT_ONCE = 500;
 const WARNING_PERIOD_MS = 60_000;
 
 export interface RoutingParts extends Pick<TopicParts, 'log' | 'replicated' | 'appends'> {
   readonly clock: Pick<Clock, 'now'>;
-  readonly formatObstacle: (level: number, cause?: Cause) => string | null;
   readonly warn: (fields: object, text: string) => void;
 }
 
@@ -127,7 +123,7 @@ export class Routing {
     topics: readonly ServedTopic[],
     emptyMax = EMPTY_TOPICS_MAX,
   ): Promise<readonly ServedTopic[]> {
-    const { log, appends, formatObstacle } = this.#parts;
+    const { log, appends } = this.#parts;
     const { atEnd } = log.tables;
     const empty = topics.filter((topic) => this.#isUnused(topic));
     // A remote cluster that has used up its share gets room from its own empty topics.
@@ -139,9 +135,7 @@ export class Routing {
       crowding.length,
       atEnd.partitionCount + SPARE_PARTITIONS + READY_PARTITIONS - PARTITIONS_MAX,
     );
-    // Only this level continues the offsets. A log with that many topics has it already.
-    if ((unused.length <= emptyMax && lacking <= 0) || formatObstacle(FORMAT.namespaces, AUTOMATIC) !== null)
-      return [];
+    if (unused.length <= emptyMax && lacking <= 0) return [];
     // A group's offsets go with their topic, so such topics go last, and only to make room.
     const byReaders = Map.groupBy(unused, ({ name }) => atEnd.groups.isRead(name));
     const [unread, read] = [byReaders.get(false) ?? [], byReaders.get(true) ?? []];
@@ -175,7 +169,7 @@ export class Routing {
     );
   }
 
-  /** An unknown time is from before the upgrade to 0.6.0. */
+  /** Stored data: the time is unknown for a topic whose last record is from before 0.6.0. */
   #longestSilentFirst(topics: readonly ServedTopic[]): ServedTopic[] {
     const { atEnd } = this.#parts.log.tables;
     const timed = topics.map((topic) => {
@@ -188,7 +182,7 @@ export class Routing {
   /** Implements `Topics.shortage`. */
   get shortage(): string | null {
     const used = this.#parts.log.tables.atEnd.partitionCount;
-    if (used + SPARE_PARTITIONS < PARTITIONS_MAX) return this.#formatShortage(0);
+    if (used + SPARE_PARTITIONS < PARTITIONS_MAX) return null;
     return `there are ${used} of ${PARTITIONS_MAX} possible partitions: delete topics, or shorten their retention.ms`;
   }
 
@@ -200,28 +194,11 @@ export class Routing {
   #remoteShortage(parent: string): string | null {
     if (!isRemoteTopic(parent)) return null;
     const counts = remoteCountsIn(this.#topics.all);
-    const isWide = this.#parts.formatObstacle(FORMAT.namespaces, AUTOMATIC) === null;
-    const share = Math.floor(
-      (REMOTE_SHARE * (isWide ? PARTITIONS_MAX : ROUTED_PARTITIONS_MIN)) / counts.size,
-    );
+    const share = Math.floor((REMOTE_SHARE * PARTITIONS_MAX) / counts.size);
     const used = (counts.get(parent) ?? 0) + (this.#creating.get(parent) ?? 0);
     return used < share
       ? null
       : `each remote cluster can have ${share} topics: delete topics, or shorten their retention.ms`;
-  }
-
-  /** Implements `Topics.comingShortage`. */
-  get comingShortage(): string | null {
-    return this.#formatShortage(NOTICE_PARTITIONS);
-  }
-
-  /** Why the format level allows no further topic after `more` partitions; null if it does. */
-  #formatShortage(more: number): string | null {
-    const { log, formatObstacle } = this.#parts;
-    const used = log.tables.atEnd.partitionCount;
-    const limit = ROUTED_PARTITIONS_MIN;
-    const obstacle = used + more < limit ? null : formatObstacle(FORMAT.namespaces, AUTOMATIC);
-    return obstacle && `there are ${used} partitions; to go beyond ${limit}, ${obstacle}`;
   }
 
   #hasRoomFor(topic: string, parent: ServedTopic): boolean {

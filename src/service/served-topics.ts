@@ -7,13 +7,13 @@ import { AutoCreation, type AutoCreationParts } from './auto-creation.ts';
 import { Routing } from './routing.ts';
 import { TopicChanges, type TopicChangesParts } from './topic-changes.ts';
 import { CommittedTopics, type TopicsParts } from './topics.ts';
-import type { Cause, CreatedTopic, NewTopic, Origin, ServedTopic, Topics, Validation } from './types.ts';
+import type { CreatedTopic, NewTopic, Origin, ServedTopic, Topics, Validation } from './types.ts';
 import { Usage, watchedOf } from './usage.ts';
 
 export type ServedTopicsParts = TopicsParts &
   AnnounceParts &
   AutoCreationParts &
-  Pick<TopicChangesParts, 'newTopicId' | 'formatObstacle' | 'budgetProblem'> & {
+  Pick<TopicChangesParts, 'newTopicId' | 'budgetProblem'> & {
     readonly defaultPartitions: () => number;
   };
 
@@ -51,7 +51,7 @@ export class ServedTopics extends CommittedTopics implements Topics {
     return this.#announced(this.#changes.create(name, options));
   }
 
-  addPartitions(name: string, total: number, options: Validation & Cause = {}): Promise<boolean> {
+  addPartitions(name: string, total: number, options: Validation = {}): Promise<boolean> {
     return this.#announced(this.#changes.addPartitions(name, total, options));
   }
 
@@ -85,10 +85,6 @@ export class ServedTopics extends CommittedTopics implements Topics {
 
   shortageIn(parent: string): string | null {
     return this.#routing.shortageIn(parent);
-  }
-
-  get comingShortage(): string | null {
-    return this.#routing.comingShortage;
   }
 
   deleteUnused(topics: readonly ServedTopic[], emptyMax?: number): Promise<readonly ServedTopic[]> {

@@ -6,10 +6,7 @@ import { LoggerError } from '../errors.ts';
 import { TOPIC_NAME } from '../lib/text.ts';
 import {
   BEGIN_PACKS,
-  type Command,
   checkSettings,
-  FORMAT,
-  type GivenSettings,
   NO_SETTINGS,
   PARTITIONS_MAX,
   type SettingBounds,
@@ -22,7 +19,7 @@ import {
 import { refuseIfAudit, withOwner } from './ownership.ts';
 import type { TopicParts } from './partition-access.ts';
 import type { CommittedTopics } from './topics.ts';
-import type { ByPattern, Cause, CreatedTopic, NewTopic, ServedTopic, Validation } from './types.ts';
+import type { ByPattern, CreatedTopic, NewTopic, ServedTopic, Validation } from './types.ts';
 
 /** The cleaner frees no less. */
 const WORTH_PACKS_BYTES = 1024 * 1024;
@@ -30,18 +27,9 @@ const WORTH_PACKS_BYTES = 1024 * 1024;
 export interface TopicChangesParts extends TopicParts {
   readonly topics: CommittedTopics;
   readonly newTopicId: () => string;
-  readonly formatObstacle: (level: number, cause?: Cause) => string | null;
   readonly settingBounds: () => SettingBounds;
   /** Why the budgets of these topics do not fit into the log; null if they do. */
   readonly budgetProblem: (topics: readonly Pick<Topic, 'name' | 'settings'>[]) => string | null;
-}
-
-interface Creation {
-  readonly name: string;
-  readonly id: string;
-  readonly partitions: number;
-  readonly settings: GivenSettings;
-  readonly prefersCreateTime: boolean;
 }
 
 export function requireTopicName(name: string): void {
@@ -140,63 +128,20 @@ export class TopicChanges {
       else {
         const reserved = reservedNameProblem(name);
         if (reserved !== null) throw new LoggerError('invalid-request', reserved);
-        const create = this.#creation({
-          name,
-          id,
-          partitions,
-          settings,
-          prefersCreateTime: origin === 'kafka',
-        });
-        if (create !== null && options.isAutomatic) this.#requireRollback({ create });
+        const numbers = log.tables.freeNumbers(partitions);
+        const createTime = origin === 'kafka';
+        const create = numbers && { name, id, numbers, settings: Object.entries(settings), createTime };
         if (create === null) await this.#awaitNumbers(partitions);
         else if (!validateOnly) await appends.command({ create });
         else {
           appends.requireLevelOf({ create });
-          const planned = settingsOf(settings, create.createTime ? 'CreateTime' : 'LogAppendTime');
+          const planned = settingsOf(settings, createTime ? 'CreateTime' : 'LogAppendTime');
           return { name, topic: null, id: '', isNew: true, partitions, settings: planned };
         }
       }
       const topic = topics.find({ name });
       if (topic?.topicId === (newest?.id ?? id)) return found(topic, topic.topicId === id);
     }
-  }
-
-  /** The command of the lowest format level that does what was asked for. Null if too few numbers are free. */
-  #creation({
-    name,
-    id,
-    partitions,
-    settings,
-    prefersCreateTime,
-  }: Creation): NonNullable<Command['create']> | null {
-    const { log, formatObstacle } = this.#parts;
-    const pairs = Object.entries(settings);
-    // A default must not make a creation fail while a logger is too old for it.
-    const createTime = prefersCreateTime && formatObstacle(FORMAT.partitions) === null;
-    if (
-      partitions === 1 &&
-      pairs.length === 0 &&
-      !createTime &&
-      log.tables.atEnd.format < FORMAT.partitions
-    ) {
-      const number = log.tables.freeNumber(log.first);
-      if (number !== null) return { name, number, id };
-    }
-    const numbers = log.tables.freeNumbers(partitions);
-    return numbers && { name, id, numbers, settings: pairs, createTime };
-  }
-
-  /**
-   * Refuses an automatic change that would rule out a rollback. The lower levels follow from settings that a person has chosen, but
-   * nobody chooses how many partitions there are in all.
-   */
-  #requireRollback(command: Command): void {
-    const { log, appends, formatObstacle } = this.#parts;
-    const level = appends.requireLevelOf(command);
-    const obstacle = level < FORMAT.namespaces ? null : formatObstacle(level, { isAutomatic: true });
-    if (obstacle === null) return;
-    const used = log.tables.atEnd.partitionCount;
-    throw new LoggerError('too-many-topics', `there are ${used} partitions; to have more, ${obstacle}`);
   }
 
   /** Resolves once the deletions are committed that leave room for `count` more partitions. Rejects if there are none. */
@@ -210,11 +155,7 @@ export class TopicChanges {
     );
   }
 
-  async addPartitions(
-    name: string,
-    total: number,
-    { validateOnly, isAutomatic }: Validation & Cause,
-  ): Promise<boolean> {
+  async addPartitions(name: string, total: number, { validateOnly }: Validation): Promise<boolean> {
     const { log, topics, appends, waiters, replicated } = this.#parts;
     requirePartitions(total);
     const topic = await this.#existing(name);
@@ -240,7 +181,6 @@ export class TopicChanges {
       else if (numbers === null) await this.#awaitNumbers(total - from);
       else {
         const command = { addPartitions: { id, from, numbers } };
-        if (isAutomatic) this.#requireRollback(command);
         appends.requireLevelOf(command);
         if (validateOnly) return true;
         await appends.command(command);
@@ -255,7 +195,7 @@ export class TopicChanges {
     options: Validation & ByPattern & { readonly replace?: boolean },
   ): Promise<void> {
     const { replace = false, validateOnly, pattern, isDeclared } = options;
-    const { log, topics, appends, replicated } = this.#parts;
+    const { log, topics, appends } = this.#parts;
     const checked = this.#checked(name, changes, { pattern });
     if (checked['search.pattern']) await requireLinePattern(checked['search.pattern']);
     const topic = await this.#existing(name);
@@ -264,9 +204,6 @@ export class TopicChanges {
     const former = log.tables.atEnd.withId(topic.topicId)?.settings ?? topic.settings;
     if (pattern === 'member' && !former.isGenerated) return;
     const settings = Object.entries(pattern ? checked : withOwner(former, checked, replace));
-    // Below that level no topic has settings. To take some back changes nothing, and must not raise it.
-    if (log.tables.atEnd.format < FORMAT.partitions && settings.every(([, value]) => value === null))
-      return await replicated.confirmLeadership();
     const id = topic === topics.default ? null : topic.topicId;
     const command = { configure: { id, settings, replace } };
     if (validateOnly) appends.requireLevelOf(command);
@@ -280,17 +217,16 @@ export class TopicChanges {
   }
 
   async delete(name: string): Promise<void> {
-    const { log, appends, topics, formatObstacle } = this.#parts;
+    const { log, appends, topics } = this.#parts;
     const topic = topics.find({ name }) ?? (await this.#existing(name));
     refuseIfAudit(topic);
     if (topic === topics.default)
       throw new LoggerError('default-topic', `${name} is the default topic, which cannot be deleted`);
-    // Only packs free its space. They raise the format level, so a log begins them only if that gains something.
+    // Only packs free its space. They need copying, so a log begins them only if that gains something.
     const mayBegin =
       !log.tables.guardsDeletion && log.headroomBytes > 0 && log.sizeBytes >= WORTH_PACKS_BYTES;
     const gains = mayBegin && (log.isTight || (await isLarge(topic)));
-    const more = gains && formatObstacle(FORMAT.packs) === null ? [BEGIN_PACKS] : [];
-    await appends.command({ delete: topic.topicId }, ...more);
+    await appends.command({ delete: topic.topicId }, ...(gains ? [BEGIN_PACKS] : []));
   }
 
   async #existing(name: string): Promise<ServedTopic> {
@@ -314,9 +250,6 @@ export class TopicChanges {
   #requireAuditCreation(name: string, isDeclared = false): void {
     const reason = `it is for the declaration of ${AUDIT_TOPIC}, while no user's topic has that name`;
     if (name !== AUDIT_TOPIC || !isDeclared) throw settingRefusal(name, 'managed.by', reason);
-    // Members that read this level protect the topic. The level itself does not rise.
-    const obstacle = this.#parts.formatObstacle(FORMAT.namespaces);
-    if (obstacle !== null) throw new LoggerError('topics-unsupported', obstacle);
   }
 
   /** A budget must not grow at the cost of others. The only one is cut to the room, which harms nobody else. */

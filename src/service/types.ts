@@ -141,12 +141,7 @@ export interface ByPattern {
   readonly isDeclared?: boolean;
 }
 
-export interface Cause {
-  /** A rule of the loggers makes the change, and no request of a person. It must not end the possibility of a rollback. */
-  readonly isAutomatic?: boolean;
-}
-
-export interface NewTopic extends Validation, ByPattern, Cause {
+export interface NewTopic extends Validation, ByPattern {
   /** 1 by default. */
   readonly partitions?: number;
   readonly settings?: SettingChanges;
@@ -318,7 +313,7 @@ export interface Topics {
    * Raises the number of partitions to `total`. Resolves with false if the topic has just as many. Rejects with unknown-topic,
    * invalid-partitions (it has more, or is the default topic), too-many-topics, topics-unsupported, and as `append`.
    */
-  addPartitions(name: string, total: number, options?: Validation & Cause): Promise<boolean>;
+  addPartitions(name: string, total: number, options?: Validation): Promise<boolean>;
   /**
    * Changes the named settings. With `replace`, all others are taken back. Rejects with unknown-topic, invalid-setting,
    * topics-unsupported, and as `append`.
@@ -357,8 +352,6 @@ export interface Topics {
   readonly shortage: string | null;
   /** As `shortage`, for one parent. A remote cluster may also have used up its share of the partitions. */
   shortageIn(parent: string): string | null;
-  /** Why the format level will soon cause a shortage; null if it will not. */
-  readonly comingShortage: string | null;
   /**
    * Of the generated topics that have been empty for a minute, deletes those beyond `emptyMax`, or more if partitions are scarce.
    * Resolves with them. Rejects as `append`.
@@ -416,8 +409,6 @@ export interface Cluster {
   rebuildRegister(empty: boolean): Promise<void>;
   /** Allows an election without the offsets in doubt, named as in the status. Throws LoggerError: leader-present, not-in-doubt. */
   giveUp(offsets: string): void;
-  /** Raises the format level, unless it is that high. Resolves with the committed level. Rejects with topics-unsupported, and as `append`. */
-  raiseFormat(level: number): Promise<number>;
   /** Samples later than `since`, in milliseconds since 1970; oldest first. */
   stats(since: number): Stats;
   /** The last epochs, newest first. */

@@ -1,7 +1,7 @@
 // The product's own log on a disk in memory, which keeps only synced data, tears the rest, and may fill up, fail a sync or flip bits. Every
 // operation takes simulated time.
 import { batchProblem, batchSizeAt, HEADER_SIZE_BYTES } from '../../src/batch/batch.ts';
-import { FENCE_FILE, MARK_FILE, STATE_FILE } from '../../src/log/disk/files.ts';
+import { MARK_FILE, STATE_FILE } from '../../src/log/disk/files.ts';
 import type { Log, StateFile } from '../../src/log/index.ts';
 import { openLog } from '../../src/log/index.ts';
 import { useWideNumbers } from '../support/log-fixture.ts';
@@ -145,8 +145,6 @@ export class DiskStorage implements Storage {
   #files(directory: string): string[] {
     return this.#disk.names(directory).flatMap((name) => {
       const path = `${directory}/${name}`;
-      // A fence is a directory.
-      if (name === FENCE_FILE) return [];
       const inside = this.#files(path);
       return inside.length > 0 || (!name.includes('.') && name !== 'state') ? inside : [path];
     });

@@ -93,11 +93,12 @@ const topicCreatedAgain: Schedule = async (cluster) => {
     cluster.burst(leader, 2, false, topic);
     await everywhere(cluster, 'the orders');
     await answerTo(cluster, leader.service.topics.delete(topic.name));
+    const deletedAt = (leader.log?.end ?? 0) - 1;
     cluster.burst(leader, 3);
     await everywhere(cluster, 'later records');
     await cluster.runFor(1000);
     leader.driver?.retain({ maxBytes: 1, maxAgeMs: 1 }).catch((error: Error) => cluster.violated(error));
-    await until(cluster, 'a free number', () => leader.log?.tables.freeNumber(leader.log.first) === 1);
+    await until(cluster, 'the deletion to leave the log', () => (leader.log?.first ?? 0) > deletedAt);
   }
 };
 

@@ -1,7 +1,7 @@
 // A cleaned log with keyed records in several topics, whose commit and certain time can lag.
 import { encodeBatch, recordsOf, stampBatch } from '../../src/batch/index.ts';
 import { Cleaner, DEFAULT_SIZES } from '../../src/cleaner/index.ts';
-import { type Command, encodeCommands, FORMAT } from '../../src/log/index.ts';
+import { type Command, encodeCommands, FORMAT_MIN, raiseTo } from '../../src/log/index.ts';
 import { cleanedLog } from './cleaned-log.ts';
 
 export const NO_RETENTION = { maxBytes: 0, maxAgeMs: 0 };
@@ -34,7 +34,7 @@ export async function keptLog(settings = {}, { sizes = {}, ...options } = {}) {
   };
   const partition = (number = 0) => log.partition(log.tables.placeOf(number));
   const newCleaner = () => new Cleaner({ log, replicated, appends, sizes: { ...DEFAULT_SIZES, ...sizes } });
-  await appends.command({ format: FORMAT.packs });
+  await appends.command(raiseTo(FORMAT_MIN));
   await cleaned.configure(settings);
   const kept = {
     ...cleaned,

@@ -190,7 +190,6 @@ export async function endsBeforeStop(disk: MemoryDisk, work: Promise<unknown>): 
 /** From now on new partitions get numbers from `lowest` on, which is above 511. */
 export function useWideNumbers({ tables }: Pick<Log, 'tables'>, lowest = 512): void {
   const freeNumbers = tables.freeNumbers.bind(tables);
-  tables.freeNumber = () => null;
   tables.freeNumbers = (count) =>
     freeNumbers(lowest + count)
       ?.filter((number) => number >= lowest)

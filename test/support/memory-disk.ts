@@ -134,13 +134,6 @@ export class MemoryDisk implements Disk {
     return this.#perform('makeDirectory', path, () => this.#root.make(path));
   }
 
-  /** Like a file system without symbolic links. */
-  link(path: string): Promise<void> {
-    return this.#perform('link', path, () => {
-      throw failure('EPERM', path);
-    });
-  }
-
   rename(from: string, to: string): Promise<void> {
     return this.#perform('rename', to, () => {
       const [directory, name] = this.#parentOf(from);

@@ -53,10 +53,6 @@ export class TestLogger {
   refusal: Error | null = null;
   /** Why the format level cannot rise. */
   formatObstacle: string | null = null;
-  /** The level up to which `formatObstacle` does not apply. */
-  agreedFormat = 1;
-  /** Automatic rules cannot raise the level above this one. */
-  rollbackFormat = Infinity;
   nowMs = 1_000;
   samples: StatsSample[] = [];
   epochs: LeadershipEpoch[] = [];
@@ -89,10 +85,7 @@ export class TestLogger {
       limits: { maxPendingRequests: 100, maxPendingBytes: 2 ** 20, appendTimeoutMs, ...pending },
       autoCreateTopics,
       defaultTopic,
-      formatObstacle: (level, cause) => {
-        if (cause?.isAutomatic && level > Math.max(this.rollbackFormat, log.format)) return 'ask a person';
-        return level > this.agreedFormat ? this.formatObstacle : null;
-      },
+      formatObstacle: () => this.formatObstacle,
       operator: new Operator(replicated, false, () => null),
       history: { epochs: async () => this.epochs },
       recent: {

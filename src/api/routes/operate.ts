@@ -1,9 +1,7 @@
-// What an operator may order: a handover of leadership, other members, the rebuild of a lost register, giving up offsets in doubt, and
-// a higher format level.
+// What an operator may order: a handover of leadership, other members, the rebuild of a lost register, and giving up offsets in doubt.
 
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import {
-  FORMAT_RAISED,
   GIVEN_UP,
   JSON_TYPE,
   MEMBERSHIP,
@@ -67,15 +65,6 @@ export function operateRoutes(app: FastifyInstance, context: ApiContext): void {
     service.cluster.giveUp(offsets);
     reply.code(202);
     return { id: service.cluster.status().id };
-  });
-  app.post('/api/v1/format', { config: { operation: POST_FORMAT } }, async (request) => {
-    refuseUnlessLeading(service);
-    const { level = '' } = readQuery(request.query, ['level']);
-    if (!/^[1-9]\d{0,2}$/.test(level))
-      throw new LoggerError('invalid-request', 'level must be a format level, such as 9');
-    refuseDeclaredSize(request.raw, limitOf(context));
-    refuseBody(request.raw);
-    return { level: await service.cluster.raiseFormat(Number(level)) };
   });
 }
 
@@ -201,21 +190,4 @@ const POST_GIVE_UP: Operation = {
   ],
   responses: { '202': json('The election has begun', GIVEN_UP) },
   errors: ['leader-present', 'not-in-doubt', 'body-too-large'],
-};
-
-const POST_FORMAT: Operation = {
-  operationId: 'raiseFormat',
-  summary: 'Raise the format level',
-  description: 'It never falls. Releases that do not open the level can no longer start on this log.',
-  tags: ['cluster'],
-  rule: OPERATE_CLUSTER,
-  mayRedirect: true,
-  parameters: [
-    {
-      ...parameter('query', 'level', 'As a warning names it', { type: 'integer', minimum: 1 }),
-      required: true,
-    },
-  ],
-  responses: { '200': json('The log has at least this level', FORMAT_RAISED) },
-  errors: ['topics-unsupported', 'outcome-unknown', 'disk-full', 'body-too-large'],
 };

@@ -8,7 +8,6 @@ import { example, type Parent, runs } from '../definition.ts';
 import { afterAccepted, CliError } from '../failures.ts';
 import { all, id } from '../option-values.ts';
 import { byId, jsonLine, line, memberTable } from '../output.ts';
-import { addRaiseFormatCommand } from './raise-format.ts';
 import { addRecoverCommands } from './recover.ts';
 import { showLeader } from './show-leader.ts';
 
@@ -57,7 +56,6 @@ export function addClusterCommands(dlog: Parent): void {
     { act: transfer, roles: ['operate'], writes: true },
   );
   addRecoverCommands(dlog);
-  addRaiseFormatCommand(dlog);
 }
 
 async function listMembers(context: CommandContext): Promise<void> {

@@ -16,14 +16,12 @@ import {
   isCompressed,
   judgeCompressed,
   type Offer,
-  plainBatch,
   readHeader,
   type TimeRange,
 } from '../../batch/index.ts';
-import type { AppendResult } from '../../contract/index.ts';
 import { type ErrorCode, LoggerError } from '../../errors.ts';
 import { loopShare } from '../../lib/loop-share.ts';
-import type { AppendTicket, OfferedBatch, PartitionLog } from '../../service/index.ts';
+import type { PartitionLog } from '../../service/index.ts';
 import {
   contentLimits,
   offerRefusal,
@@ -139,7 +137,7 @@ function produce(
   log: PartitionLog,
   context: KafkaContext,
 ): Produced | Promise<Produced> {
-  const { limits, order, service } = context;
+  const { limits, order } = context;
   if (!isLeading(context)) return refused(KAFKA_ERRORS.NOT_LEADER_OR_FOLLOWER);
   if (sent === null) return refused(KAFKA_ERRORS.INVALID_RECORD, 'there is no batch');
   if (sent.length < HEADER_SIZE_BYTES)
@@ -155,25 +153,18 @@ function produce(
   // A small batch can take milliseconds to decompress, and a client may send a hundred batches at once.
   const takesLong = isOneOfMany || (sent.length > HEADER_SIZE_BYTES && isCompressed(sent));
   const offer = takesLong && loopShare.spent() ? loopShare.turn().then(judge) : judge();
-  if (service.cluster.storesCompressed && settings.timestampLimits === null)
-    return order.enqueue(offer, (judged) =>
-      append({ sent: own, stored: own, mayBeFirst }, judged, log, context),
-    );
+  if (settings.timestampLimits === null)
+    return order.enqueue(offer, (judged) => append({ bytes: own, mayBeFirst }, judged, log, context));
   const prepare = async (): Promise<readonly [Batch, Offer]> => {
     const judged = await offer;
-    if (judged.kind !== 'good') return [{ sent: own, stored: own, mayBeFirst }, judged];
-    // An older logger could not follow a log with compressed batches.
-    const stored = isCompressed(own) && !service.cluster.storesCompressed ? await plainBatch(own) : own;
-    const createTimes = settings.timestampLimits ? await inspectBatch(stored, createTimeRange) : undefined;
-    return [{ sent: own, stored, mayBeFirst, createTimes }, judged];
+    if (judged.kind !== 'good') return [{ bytes: own, mayBeFirst }, judged];
+    return [{ bytes: own, mayBeFirst, createTimes: await inspectBatch(own, createTimeRange) }, judged];
   };
   return order.enqueue(prepare(), ([batch, judged]) => append(batch, judged, log, context));
 }
 
 interface Batch {
-  readonly sent: Buffer;
-  /** The same records, perhaps without compression. */
-  readonly stored: Buffer;
+  readonly bytes: Buffer;
   /** Whether it may be the first that the log knows of its producer, whatever its sequence. */
   readonly mayBeFirst: boolean;
   readonly createTimes?: TimeRange | undefined;
@@ -198,20 +189,20 @@ async function append(
   const startedMs = performance.now();
   const onEnd = (code: ErrorCode | 'ok'): void => {
     const seconds = (performance.now() - startedMs) / 1000;
-    context.onAppend({ code, seconds, records: count, bytes: batch.sent.length });
+    context.onAppend({ code, seconds, records: count, bytes: batch.bytes.length });
   };
-  let grown: AppendTicket | undefined;
   try {
-    // The request was admitted by its compressed size.
-    if (batch.stored.length > batch.sent.length)
-      grown = context.service.admission.enter(batch.stored.length - batch.sent.length);
-    const { offset, epoch } = await appendOnce(
-      batch,
-      { count, producer, isKeyed, isTombstones, createTimes: batch.createTimes },
-      log,
-    );
+    const { bytes, createTimes } = batch;
+    const { offset, epoch } = await log.appendBatch({
+      bytes,
+      count,
+      producer,
+      isKeyed,
+      isTombstones,
+      createTimes,
+    });
     onEnd('ok');
-    const stored = readHeader(batch.stored, 0);
+    const stored = readHeader(bytes, 0);
     const hasLogTime = log.settings.timestampType === 'LogAppendTime';
     return {
       errorCode: KAFKA_ERRORS.NONE,
@@ -229,27 +220,7 @@ async function append(
       producer === null || error.code !== 'sequence-gap' || log.producer(producer.id) !== null;
     const errorCode = errorCodeOf(error, { isProducerKnown });
     const logStartOffset = log.offsets.first;
-    const recordErrors = await recordErrorsOf(batch.stored, error);
+    const recordErrors = await recordErrorsOf(batch.bytes, error);
     return { ...refused(errorCode, error.message), logStartOffset, recordErrors };
-  } finally {
-    grown?.leave();
-  }
-}
-
-/**
- * A compressed batch that is sent again may be in the log in its other form, if the loggers were upgraded in between. The log compares
- * bytes, and takes it for a conflict.
- */
-async function appendOnce(
-  { sent, stored }: Batch,
-  about: Omit<OfferedBatch, 'bytes'>,
-  log: PartitionLog,
-): Promise<AppendResult> {
-  try {
-    return await log.appendBatch({ bytes: stored, ...about });
-  } catch (error) {
-    const isConflict = error instanceof LoggerError && error.code === 'sequence-conflict';
-    if (!isConflict || !isCompressed(sent)) throw error;
-    return log.appendBatch({ bytes: stored === sent ? await plainBatch(sent) : sent, ...about });
   }
 }

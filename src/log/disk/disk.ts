@@ -62,8 +62,6 @@ export interface Disk {
   makeDirectory(path: string): Promise<void>;
   /** Moves a file, replacing an existing one, or a directory to an unused name. Atomic. */
   rename(from: string, to: string): Promise<void>;
-  /** Creates a symbolic link at an unused name. A file system without links rejects: see `isUnsupported`. */
-  link(path: string, target: string): Promise<void>;
   /** Removes a file if it exists. */
   remove(path: string): Promise<void>;
   /** Makes all earlier changes of names in `directory` durable. */
@@ -79,9 +77,7 @@ const hasCode = (error: unknown, codes: readonly string[]): boolean =>
 
 export const isNoSpace = (error: unknown): boolean => hasCode(error, ['ENOSPC', 'EDQUOT']);
 export const isMissing = (error: unknown): boolean => hasCode(error, ['ENOENT']);
-export const isExisting = (error: unknown): boolean => hasCode(error, ['EEXIST']);
 export const isBelowFile = (error: unknown): boolean => hasCode(error, ['ENOTDIR']);
-export const isUnsupported = (error: unknown): boolean => hasCode(error, ['EPERM', 'ENOTSUP', 'ENOSYS']);
 export const isUnreadable = (error: unknown): boolean => hasCode(error, ['EIO']);
 
 /** A sync failed, so the contents of the disk are unknown. Never retried, whatever the reason. */

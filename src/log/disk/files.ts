@@ -15,8 +15,11 @@ export const QUARANTINE_PREFIX = 'quarantine-';
 export const REPLACED_PREFIX = 'replaced-';
 export const isSetAside = (name: string): boolean => /^(quarantine|replaced)-/.test(name);
 
-/** In both (format/fences.ts): */
-export const FENCE_FILE = 'names.tmp';
+/**
+ * Stored data: up to 0.11.0, loggers put fences into both directories, at which 0.1.0 fails. They have this name, and the log directory also
+ * has `RESET_FILE` as a link to a path below that file, which `readWhole` takes for a missing file.
+ */
+const FENCE_FILE = 'names.tmp';
 
 /** In the log directory: */
 export const CHECKPOINT_FILE = 'leader-epoch-checkpoint';

@@ -1,7 +1,7 @@
 // The real disk: implements the interface of disk.ts with Node's file system.
 
 import { fdatasync, read, readSync, writevSync } from 'node:fs';
-import { type FileHandle, mkdir, open, readdir, rename, rm, statfs, symlink } from 'node:fs/promises';
+import { type FileHandle, mkdir, open, readdir, rename, rm, statfs } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
 import { type DirectoryLock, lockDirectory } from '../../lib/directory-lock.ts';
 import { loopShare } from '../../lib/loop-share.ts';
@@ -165,10 +165,6 @@ export class NodeDisk implements Disk {
 
   rename(from: string, to: string): Promise<void> {
     return rename(from, to);
-  }
-
-  link(path: string, target: string): Promise<void> {
-    return symlink(target, path);
   }
 
   remove(path: string): Promise<void> {

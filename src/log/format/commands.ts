@@ -14,8 +14,6 @@ export const DEFAULT_TOPIC = 0;
 /** Its batches hold commands. It is never served. */
 export const INTERNAL_TOPIC = 511;
 
-/** Each partition has a number. Below `FORMAT.namespaces` there are only the numbers between these two. */
-export const NARROW_PARTITIONS_MAX = INTERNAL_TOPIC - DEFAULT_TOPIC - 1;
 export { PARTITIONS_MAX } from '../../limits.ts';
 export const TOPIC_PARTITIONS_MAX = 510;
 
@@ -23,9 +21,9 @@ export const TOPIC_PARTITIONS_MAX = 510;
 export type SettingPairs = readonly (readonly [string, string | null])[];
 
 export interface Command extends GroupCommand, PackCommand, BucketCommand {
-  /** Raises the level. It precedes the first use of anything above `FORMAT.topics`. */
+  /** Raises the level: see `raiseTo`. */
   readonly format?: number;
-  /** Has either `number`, which no batch in the log has, or `numbers`, one for each partition. */
+  /** `numbers` has one for each partition. Stored data: below `FORMAT.partitions`, a topic has `number` instead. */
   readonly create?: {
     readonly name: string;
     readonly number?: number;
@@ -54,6 +52,12 @@ export interface Command extends GroupCommand, PackCommand, BucketCommand {
   /** Gives the default topic another name. Groups keep their offsets in it. */
   readonly renameDefault?: { readonly from: string; readonly to: string };
 }
+
+/**
+ * The command that raises the level. Every other command also deletes the consumer groups that have been idle for too long, but an upgrade
+ * must not. The group table of every release skips a command with an invalid group id, so this one carries an empty id.
+ */
+export const raiseTo = (level: number): Command => ({ format: level, deleteGroup: '' });
 
 /** A level for each field of T, also inside lists and unions. The compiler reports a missing one. */
 type Levels<T> = [T] extends [readonly (infer Element)[]]
@@ -126,7 +130,7 @@ function levelIn(value: unknown, levels: LevelTree): number {
   return level;
 }
 
-/** An older logger would store such a setting without honouring it. */
+/** Stored data: these settings imply their level. */
 function levelOfSetting([name, value]: unknown[]): number {
   if (typeof value !== 'string') return 0;
   if (name === 'budget.bytes' || name === 'budget.topic') return FORMAT.pods;

@@ -4,7 +4,6 @@
 import { crc32c } from '@node-rs/crc32';
 import { type Disk, isNoSpace } from '../disk/disk.ts';
 import { FORMAT_FILE, readWhole, writeWhole } from '../disk/files.ts';
-import { putFences } from './fences.ts';
 import { assertKnownLevel, FORMAT } from './levels.ts';
 
 const FILE_MAX_BYTES = 64;
@@ -26,8 +25,6 @@ export class FormatFile {
   readonly #directory: string;
   #level: number;
   #inFile: number;
-  /** The level whose file and fences this process has made durable. */
-  #stored: number = FORMAT.plain;
   /** Called before anything of the new level is written or sent. */
   onRaise: () => void = () => {};
 
@@ -45,7 +42,7 @@ export class FormatFile {
 
   /** While this is false, nothing may be written to the log. */
   get isStored(): boolean {
-    return this.#stored === this.#level;
+    return this.#inFile === this.#level;
   }
 
   raise(level: number): void {
@@ -57,14 +54,10 @@ export class FormatFile {
   /** Makes the level durable. Calls must not overlap. */
   async store(): Promise<void> {
     const level = this.#level;
-    if (level > this.#inFile) {
-      const text = `${level}\n${crc32c(String(level))}\n`;
-      await writeWhole(this.#disk, this.#directory, FORMAT_FILE, Buffer.from(text));
-      this.#inFile = level;
-    }
-    this.#stored = FORMAT.plain;
-    await putFences(this.#disk, this.#directory, level);
-    this.#stored = level;
+    if (level === this.#inFile) return;
+    const text = `${level}\n${crc32c(String(level))}\n`;
+    await writeWhole(this.#disk, this.#directory, FORMAT_FILE, Buffer.from(text));
+    this.#inFile = level;
   }
 
   /** Like `store`, but on a full disk it leaves that to the next write. */

@@ -1,5 +1,7 @@
-// The format level says which programs can read a log. It rises when a feature is first used, never by an upgrade, so an
-// upgrade alone can be rolled back. For a new level, add it here, and name it beside its fields in commands.ts.
+// The format level says which programs can read a log. A leader raises every log to `FORMAT_MIN`. A higher level must rise only when its
+// feature is first used, so that an upgrade can be rolled back. For a new level, add it here, and name it beside its fields in commands.ts.
+//
+// Stored data: a log may have any of the lower levels until it is raised, and keeps the batches and snapshots from that time.
 
 import { batchProblem, batchSizeAt, hasUnknownAttributes } from '../../batch/batch.ts';
 import { UnknownFormatError } from '../failures.ts';
@@ -24,6 +26,9 @@ export const FORMAT = {
   /** More than 510 partitions, and what the log records about namespaces that come and go. */
   namespaces: 9,
 } as const;
+
+/** The lowest level that this program writes. Every logger that it works with reads this level. */
+export const FORMAT_MIN: number = FORMAT.namespaces;
 
 /** The highest level that this program reads. */
 export const FORMAT_MAX: number = Math.max(...Object.values(FORMAT));

@@ -27,7 +27,6 @@ import {
   type Command,
   DEFAULT_TOPIC,
   INTERNAL_TOPIC,
-  NARROW_PARTITIONS_MAX,
   PARTITIONS_MAX,
   parseCommands,
   TOPIC_PARTITIONS_MAX,
@@ -279,12 +278,8 @@ export class TopicTable implements TablesAt {
 
   /** The lowest numbers that no partition has had at `offset` or since. Null if there are fewer than `count`. */
   numbersFreeBelow(offset: LogOffset, count: number): number[] | null {
-    // The format level must not rise only because a deletion is recent.
-    const isNarrow =
-      this.#announced < FORMAT.namespaces && this.partitionCount + count <= NARROW_PARTITIONS_MAX;
-    const highest = isNarrow ? NARROW_PARTITIONS_MAX : PARTITIONS_MAX + 1;
     const free: number[] = [];
-    for (let number = DEFAULT_TOPIC + 1; number <= highest && free.length < count; number += 1)
+    for (let number = DEFAULT_TOPIC + 1; number <= PARTITIONS_MAX + 1 && free.length < count; number += 1)
       if (!this.isOpen(number) && (this.#deleted.get(number) ?? -1) < offset) free.push(number);
     return free.length < count ? null : free;
   }
@@ -300,7 +295,7 @@ export class TopicTable implements TablesAt {
     }
     if (!this.#partitions.has(topic)) return;
     this.#ends[topic] = (this.#ends[topic] as number) + end - base;
-    // The snapshots of lower levels keep their bytes. Version 0.5.0 ignores the field.
+    // Stored data: the snapshots of lower levels lack this time, and every replica must compute the same bytes.
     if (this.#announced >= FORMAT.pods) this.#lastMs.set(topic, timestampMs);
   }
 
@@ -323,7 +318,7 @@ export class TopicTable implements TablesAt {
     if (!gone) return;
     if (!command.keepsOffsets) this.#deletedTopics = withDeleted(this, gone, offset);
     this.#remove(gone);
-    // Version 0.5.0 does this for every topic, and its table must be the same. With thousands of topics, that costs too much.
+    // Stored data: below this level, every deletion ends a budget. With thousands of topics, that costs too much.
     if (gone.settings.budgetBytes !== null || this.#announced < FORMAT.namespaces)
       this.#endBudget(gone, offset);
     for (const { number } of gone.partitions) {
@@ -384,6 +379,7 @@ export class TopicTable implements TablesAt {
   }
 
   #areFree(numbers: readonly number[]): boolean {
+    // Stored data: below this level, a command with a higher number did nothing.
     const below = this.#announced < FORMAT.namespaces ? INTERNAL_TOPIC : TOPIC_NUMBERS;
     const free = new Set(numbers.filter((number) => number < below && !this.isOpen(number)));
     return free.size > 0 && free.size === numbers.length;

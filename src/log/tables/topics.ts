@@ -75,11 +75,6 @@ export class Topics implements LogTables {
     return this.#atEnd.partitionOf(number) ?? { number, createdAt: DEFAULT_PLACE.createdAt };
   }
 
-  freeNumber(first: number): number | null {
-    const [number = INTERNAL_TOPIC] = this.#atEnd.numbersFreeBelow(first, 1) ?? [];
-    return number < INTERNAL_TOPIC ? number : null;
-  }
-
   freeNumbers(count: number): number[] | null {
     // A number's new partition replaces the runs of the former one (topic-runs.ts), so no truncation may bring that one back.
     return this.#atEnd.numbersFreeBelow(this.#commit, count);

@@ -1,12 +1,12 @@
 // The name of the default topic, on which all loggers agree whatever their own settings say. Followers use the leader's name.
 // The leader changes it once a majority of the members is set to another one, so a rolling restart renames it once.
 //
-// While the log holds nothing but the default topic, the name is not in the log, which keeps its format level. Later, a rename
-// is a command: it must be ordered with the creation of tables, and it takes the groups' offsets along.
+// The first name is not in the log. A rename is a command: it must be ordered with the creation of topics, and it takes the groups'
+// offsets along.
 import { LRUCache } from 'lru-cache';
 import { messageOf } from '../../errors.ts';
 import { MEMBERS_MAX } from '../../limits.ts';
-import { FORMAT, type LogTables } from '../../log/index.ts';
+import type { LogTables } from '../../log/index.ts';
 import type { DefaultName, Profile } from '../../peers/index.ts';
 import { majorityOf } from '../../replica/index.ts';
 import type { PeerNotes } from './peer-notes.ts';
@@ -79,13 +79,12 @@ export class DefaultTopic {
   #lead(): void {
     const { tables, notes, members } = this.#parts;
     const settings = this.#settings();
-    const isPlain = tables.atEnd.format === FORMAT.plain;
     const wanted = mostWanted(settings, majorityOf(members().length));
-    // Version 0.1.0 stored no name. Its groups most likely used the one of the majority, so there is nothing to move.
+    // Stored data: 0.1.0 stored no name. Its groups most likely used the one of the majority, so there is nothing to move.
     const wasAgreed = tables.committed.defaultName !== null || (notes.value.defaultName?.isAgreed ?? false);
-    const isAgreed = wasAgreed || isPlain || wanted !== null || settings.length === members().length;
+    const isAgreed = wasAgreed || wanted !== null || settings.length === members().length;
     const name = wanted !== null && tables.atEnd.named(wanted) === undefined ? wanted : this.name;
-    const needsCommand = name !== this.name && wasAgreed && !isPlain;
+    const needsCommand = name !== this.name && wasAgreed;
     this.#adopt({ name: needsCommand ? this.name : name, isAgreed });
     if (needsCommand) void this.#rename(name);
     else this.#failure = null;

@@ -4,7 +4,7 @@ import type { KeepSettings } from '../../cleaner/index.ts';
 import type { LoggerConfig } from '../../config.ts';
 import { messageOf } from '../../errors.ts';
 import { topicIdOf } from '../../kafka/index.ts';
-import { type DurableLog, FORMAT, FORMAT_MAX } from '../../log/index.ts';
+import { type DurableLog, FORMAT_MAX, FORMAT_MIN } from '../../log/index.ts';
 import type { DefaultName, WireTransport } from '../../peers/index.ts';
 import type { DeclaredTopic } from '../../service/index.ts';
 import type { ReplicationDriver } from '../driver/index.ts';
@@ -22,8 +22,6 @@ export interface AgreementParts {
   >;
   readonly out: PinoLogger;
   readonly log: DurableLog;
-  /** This start has created the data directory. */
-  readonly isNew: boolean;
   readonly transport: WireTransport;
   readonly replicated: ReplicationDriver;
   readonly keeps: KeepSettings;
@@ -47,21 +45,18 @@ export async function agree(parts: AgreementParts, stack: AsyncDisposableStack):
   const notes = await PeerNotes.load(config.dataDir, (error) =>
     out.warn(`What the other loggers said was not saved: ${messageOf(error)}`),
   );
-  // Nobody rolls a new installation back to an earlier version.
-  if (parts.isNew) notes.set({ createdWithFormat: FORMAT_MAX });
   const members = (): string[] => replicated.members.map((member) => member.id);
   const format = new FormatGate({ log, notes, members, connected: () => transport.connectedIds() });
-  const isRecent = (): boolean => format.rollbackFormat >= FORMAT.merged;
   const profiles = new MemberProfiles(id, members);
   let declares: string | undefined;
   const announce = (defaultName: DefaultName | null): void => {
     const profile = {
       maxFormat: FORMAT_MAX,
-      rollbackFormat: format.rollbackFormat,
+      rollbackFormat: FORMAT_MIN,
       topicSetting: setting,
       partitions: config.defaultPartitions,
       keeps,
-      ...((isRecent() || config.merge === 'true') && { merges: config.merge !== 'false' }),
+      merges: config.merge !== 'false',
       ...(declares && { declares }),
       ...(defaultName && { defaultName }),
     };
@@ -93,7 +88,6 @@ export async function agree(parts: AgreementParts, stack: AsyncDisposableStack):
     profiles.heard(peer, profile);
     format.heard(peer, profile.maxFormat);
     defaultTopic.heard(peer, profile);
-    if (format.inherit(profile)) announce(notes.value.defaultName);
   });
   // Not at once: the driver is in the middle of a step.
   replicated.onRole(() => queueMicrotask(() => defaultTopic.update()));

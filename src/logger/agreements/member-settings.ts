@@ -55,10 +55,6 @@ export class MemberProfiles {
     return values.find((value) => value && this.isMajority(({ partitions }) => partitions === value)) ?? own;
   }
 
-  get mergeConsents(): (boolean | undefined)[] {
-    return this.#all.map((profile) => profile && profile.merges === true);
-  }
-
   get keepSettings(): MemberSettings[] {
     return this.#all.map((profile) => (profile === undefined ? 'unheard' : (profile.keeps ?? 'older')));
   }

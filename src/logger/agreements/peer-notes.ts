@@ -1,5 +1,5 @@
 // What a logger has heard from the others and still needs after a restart, when they may be down. The file is only a cache:
-// without it, the logger learns the same again from whoever is up, and counts its directory as one of an earlier version.
+// without it, the logger learns the same again from whoever is up.
 import { readFile, rename, writeFile } from 'node:fs/promises';
 import { isObject, membersIn, positive } from '../../lib/shapes.ts';
 import { type DefaultName, isDefaultName } from '../../peers/index.ts';
@@ -11,7 +11,7 @@ export interface Notes {
   /** By id, the highest format level that each logger read when it was last connected. */
   readonly maxFormats: ReadonlyMap<string, number>;
   readonly defaultName: DefaultName | null;
-  /** The highest level of the version that created the data directory, or of an earlier one that has run in the cluster. */
+  /** Only kept for a rollback: 0.11.0 does not merge or exceed 510 partitions without it, unless the log has been raised. */
   readonly createdWithFormat?: number | undefined;
   readonly placement?: Histories;
 }

@@ -179,17 +179,12 @@ export function namespaceShortageOf(topics: Pick<Topics, 'shortage' | 'all'>): s
 const hasBudget = ({ all }: Pick<Topics, 'all'>): boolean =>
   all.some(({ settings }) => settings.budgetBytes !== null);
 
-export const shortageCheck = (topics: Pick<Topics, 'shortage' | 'comingShortage' | 'all'>): Check => ({
+export const shortageCheck = (topics: Pick<Topics, 'shortage' | 'all'>): Check => ({
   code: 'too-many-topics',
   runbook: 'too-many-topics.md',
   find() {
     const shortage = namespaceShortageOf(topics);
-    if (shortage !== null)
-      return `New namespaces get no topic, so their teams cannot read their lines: ${shortage}`;
-    const { comingShortage } = topics;
-    return comingShortage !== null && hasBudget(topics)
-      ? `New namespaces will soon get no topic: ${comingShortage}`
-      : null;
+    return shortage && `New namespaces get no topic, so their teams cannot read their lines: ${shortage}`;
   },
 });
 

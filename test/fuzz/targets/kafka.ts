@@ -25,7 +25,6 @@ interface Case {
   /** Whether the length of a frame is corrected after the damage. */
   readonly areFramed: boolean;
   /** Whether batches are stored as they are compressed. */
-  readonly storesCompressed: boolean;
   readonly batches: readonly (Damaged & {
     /** Whether the length and the CRC are corrected after the damage, so that the records are parsed. */
     readonly isMended: boolean;
@@ -88,10 +87,9 @@ class Kafka implements Rig<Case> {
     });
   }
 
-  async run({ requests, areFramed, storesCompressed, batches }: Case): Promise<void> {
+  async run({ requests, areFramed, batches }: Case): Promise<void> {
     const { closed, lines } = this.#served;
     closed.length = 0;
-    this.#served.kafka.formatObstacle = storesCompressed ? null : 'an old logger';
     const frames = requests.map(({ which, damages }) => {
       const frame = damageBytes(REQUESTS[which % REQUESTS.length] as Buffer, damages);
       if (areFramed && frame.length >= 4) frame.writeInt32BE(frame.length - 4);
@@ -156,7 +154,6 @@ export const kafka = target<Case>({
   cases: fc.record({
     requests: fc.array(fc.record({ which, damages }), { minLength: 1, maxLength: 4 }),
     areFramed: fc.boolean(),
-    storesCompressed: fc.boolean(),
     batches: fc.array(fc.record({ which, damages, isMended: fc.boolean() }), { maxLength: 3 }),
   }),
   open: Kafka.open,

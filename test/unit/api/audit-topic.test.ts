@@ -4,7 +4,6 @@ import { test } from 'node:test';
 import { errorNameOf } from '../../../src/kafka/errors.ts';
 import { fetchHandlers } from '../../../src/kafka/handlers/fetch.ts';
 import { produceHandlers } from '../../../src/kafka/handlers/produce.ts';
-import { FORMAT } from '../../../src/log/index.ts';
 import { Audit, Tokens } from '../../../src/security/index.ts';
 import { keepTopics } from '../../../src/service/index.ts';
 import { fetchFrom, kafkaAs } from '../../support/access-matrix.ts';
@@ -115,7 +114,7 @@ test('a search for the audit in other topics names its topic, also if it finds o
 test('its declaration changes it or releases it, and a pattern does not', async (t) => {
   const logger = await withAuditTopic(t);
   const topic = logger.service.topics.named('__audit');
-  assert.deepEqual([topic.partitions.length, logger.log.format], [4, FORMAT.packs]);
+  assert.equal(topic.partitions.length, 4);
   const [obstacle] = await declare(logger, { name: '__audit.*', settings: { 'budget.bytes': '1' } });
   assert.match(obstacle, /only its declaration/);
   await declare(logger, { ...DECLARED, settings: { ...DECLARED.settings, 'retention.ms': '5' } });
@@ -135,12 +134,6 @@ test("a user's topic of that name stays the user's, and no client can pass a top
   const { url } = await startApi(t, { logger });
   await send(`${url}/api/v1/topics/__audit/lines`, { body: 'mine' });
   assert.match((await send(`${url}/api/v1/search?topic=*`)).text, /mine/);
-});
-
-test('it is created only when no member is too old to protect it', async (t) => {
-  const logger = await loneLogger(t);
-  Object.assign(logger, { agreedFormat: FORMAT.pods, formatObstacle: 'upgrade logger-2' });
-  assert.deepEqual(await declare(logger, DECLARED), ['__audit: upgrade logger-2']);
 });
 
 async function guarded(t, logger, rules) {

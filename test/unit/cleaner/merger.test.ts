@@ -224,7 +224,7 @@ test('merging begins behind what the retention of the log has deleted', async ()
   const { end } = log;
   clock.nowMs += 2 * MINUTE_MS;
   for (let round = 0; round < 3; round += 1) await cleaner.merge(LINES);
-  assert.equal(log.end, end + 2, 'it begins the packs, but writes none that the table would ignore');
+  assert.equal(log.end, end + 1, 'it begins the packs, but writes none that the table would ignore');
   await cleanLater();
   await cleanLater();
   assert.deepEqual([partition.committed.mergedBelow, await batchesIn(log)], [400, before]);

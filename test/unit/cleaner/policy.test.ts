@@ -5,7 +5,6 @@ import {
   beyondSize,
   leavesBucket,
   limitsOf,
-  mayMerge,
   sharesStore,
   takesBucket,
 } from '../../../src/cleaner/policy.ts';
@@ -118,17 +117,4 @@ describe('beyond the size of the log', () => {
     assert.deepEqual(lost(401, ...all), { below: 0, 2: 1, 3: 1 });
     assert.deepEqual(lost(400, ...all), { below: 0, 2: 2, 3: 2 });
   });
-});
-
-describe('merging', () => {
-  for (const [what, own, consents, hasMerged, expected] of [
-    ['begins if all consent', 'auto', [true, true, true], false, true],
-    ['begins with a member down', 'auto', [true, true, undefined], false, true],
-    ['does not begin after an upgrade', 'auto', [false, false, false], false, false],
-    ['does not begin because most volumes were replaced', 'auto', [true, true, false], false, false],
-    ['does not begin because the leader was wiped', 'auto', [true, undefined, undefined], false, false],
-    ['continues in a merged log', 'auto', [false, false, false], true, true],
-    ['stops if the leader has it off', 'false', [false, true, true], true, false],
-  ])
-    test(what, () => assert.equal(mayMerge(own, consents, hasMerged), expected));
 });

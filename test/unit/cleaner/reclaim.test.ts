@@ -20,10 +20,10 @@ test('above its size or on a full volume, a log copies seven bytes to free one, 
     assert.deepEqual([pays([87], pressure), pays([88], pressure)], [true, false]);
 });
 
-test('a merged log whose copies take it above its size copies three bytes to free one', () => {
-  const above = { isMerged: true, fill: 1.1 };
+test('a log whose copies take it above its size copies three bytes to free one', () => {
+  const above = { fill: 1.1 };
   assert.deepEqual([pays([75], above), pays([76], above)], [true, false]);
-  assert.deepEqual([pays([75], { ...above, fill: 0.9 }), pays([75], { fill: 1.1 })], [false, false]);
+  assert.equal(pays([75], { fill: 0.9 }), false);
 });
 
 test("a few bytes stay, unless the log's retention is due", () => {

@@ -52,6 +52,7 @@ async function leaderAmong(t, settings) {
   const spies = {
     retain: replicated.retain,
     fitSegmentsTo: t.mock.method(log, 'fitSegmentsTo'),
+    raiseFormat: t.mock.method(appends, 'raiseFormat', async () => {}),
     command: t.mock.method(appends, 'command', async () => {}),
   };
   for (const name of ['expire', 'expireSaved', 'reclaim', 'compact', 'merge'])

@@ -6,7 +6,6 @@ import { compressedBatch, judgeCompressed, recordsOf } from '../../../src/batch/
 import { Cleaner, DEFAULT_SIZES } from '../../../src/cleaner/index.ts';
 import { LoggerError } from '../../../src/errors.ts';
 import { realClock } from '../../../src/lib/clock.ts';
-import { FORMAT } from '../../../src/log/index.ts';
 import { Proposals } from '../../../src/logger/driver/proposals.ts';
 import { Appends } from '../../../src/service/index.ts';
 import { freshLog, hold } from '../../support/log-fixture.ts';
@@ -20,7 +19,7 @@ const VALUE = Buffer.alloc(8 * KiB, 'v');
 const FULL = { code: 'disk-full' };
 const COMPACT = { settings: { 'cleanup.policy': 'compact' } };
 
-async function leader(t, { retentionBytes = 0, formatObstacle = (_level) => null } = {}) {
+async function leader(t, { retentionBytes = 0 } = {}) {
   const sizes = { segmentSizeBytes: SEGMENT_BYTES, reserveBytes: RESERVE_BYTES, retentionBytes };
   const waitForRoom = (signal) => sleep(5, undefined, { signal });
   const { log, disk } = await freshLog({ ...sizes, waitForRoom }, VOLUME_BYTES);
@@ -48,7 +47,7 @@ async function leader(t, { retentionBytes = 0, formatObstacle = (_level) => null
     propose: (...batch) => proposals.propose(...batch),
     proposeAll: (batches) => proposals.proposeAll(batches),
   };
-  const parts = { log, replicated, formatObstacle };
+  const parts = { log, replicated, formatObstacle: () => null };
   const appends = new Appends({
     ...parts,
     clock: realClock,
@@ -131,7 +130,7 @@ for (const [share, isDebug] of Object.entries(SHARES))
     await fill((at) => (isDebug(at) ? 'debug' : at % 3 ? 'audit' : 'test'));
     const kept = [await keysIn('audit'), await keysIn('test')];
     const goalBytes = log.sizeBytes - 0.4 * (await keysIn('debug')).length * VALUE.length;
-    assert.equal(log.format, FORMAT.topics);
+    assert.equal(log.tables.guardsDeletion, false);
     await service.topics.delete('debug');
     await clean();
     assert.ok(log.sizeBytes < goalBytes, `${log.sizeBytes} bytes are left`);
@@ -155,8 +154,8 @@ test('deleted records and a shorter retention give their space back', async (t) 
   }
 });
 
-test('a deletion raises the format level only if that frees space, and if all members can read it', async (t) => {
-  const levelAfter = async (records: number, options = {}): Promise<number> => {
+test('a deletion begins packs only if that frees space', async (t) => {
+  const hasPacksAfter = async (records: number, options = {}): Promise<boolean> => {
     const { log, disk, service, write } = await leader(t, options);
     if (!options.retentionBytes) disk.capacityBytes = Infinity;
     await log.measureCapacity();
@@ -164,13 +163,11 @@ test('a deletion raises the format level only if that frees space, and if all me
     for (let at = 0; at < 140; at += 1) await write(at < records ? 'debug' : 'test');
     await service.topics.delete('debug');
     assert.equal(service.topics.find({ name: 'debug' }), undefined);
-    return log.format;
+    return log.tables.guardsDeletion;
   };
-  assert.equal(await levelAfter(140), FORMAT.packs);
-  assert.equal(await levelAfter(100), FORMAT.topics);
-  const formatObstacle = (level) => (level > FORMAT.topics ? 'logger-1 is too old' : null);
-  assert.equal(await levelAfter(140, { formatObstacle }), FORMAT.topics);
-  assert.equal(await levelAfter(140, { retentionBytes: VOLUME_BYTES - 3 * SEGMENT_BYTES }), FORMAT.topics);
+  assert.equal(await hasPacksAfter(140), true);
+  assert.equal(await hasPacksAfter(100), false);
+  assert.equal(await hasPacksAfter(140, { retentionBytes: VOLUME_BYTES - 3 * SEGMENT_BYTES }), false);
 });
 
 test('a log without packs reaches a retention that leaves no room for them', async (t) => {

@@ -1,7 +1,7 @@
 // A namespace outlives its lines: its topic stays, and if that is deleted after all, the next one reuses no offset.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { FORMAT, PARTITIONS_MAX } from '../../../src/log/index.ts';
+import { PARTITIONS_MAX } from '../../../src/log/index.ts';
 import { keepTopics } from '../../../src/service/index.ts';
 import { READY_PARTITIONS, SPARE_PARTITIONS, UNUSED_MS } from '../../../src/service/routing.ts';
 import { patternLogger } from '../../support/patterns.ts';
@@ -35,13 +35,12 @@ async function namespaces(emptyMax: number) {
   };
 }
 
-test('by default an empty topic stays, and the format level with it', async () => {
-  const { logger, service, visit, idle, route } = await namespaces(Infinity);
+test('by default an empty topic stays', async () => {
+  const { service, visit, idle, route } = await namespaces(Infinity);
   await visit('nightly', 5);
   await idle();
   await keepTopics(async () => PATTERN, service, assert.fail);
   assert.equal((await write((await route('nightly')).partition(0))).offset, 5);
-  assert.equal(logger.log.format, FORMAT.pods);
 });
 
 test("beyond the limit, the topics go that have been silent longest, but none with a group's offset", async () => {

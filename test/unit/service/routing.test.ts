@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { LoggerError } from '../../../src/errors.ts';
 import { realClock } from '../../../src/lib/clock.ts';
-import { FORMAT, NARROW_PARTITIONS_MAX, PARTITIONS_MAX } from '../../../src/log/index.ts';
+import { PARTITIONS_MAX } from '../../../src/log/index.ts';
 import { shortageCheck } from '../../../src/logger/health/checks.ts';
 import { keepTopics, parseDeclaredTopics } from '../../../src/service/index.ts';
 import { SPARE_PARTITIONS, UNUSED_MS } from '../../../src/service/routing.ts';
@@ -62,23 +62,11 @@ test("a key gets one topic with the pattern's settings, which a declaration by n
   assert.equal(logger.log.end, end);
 });
 
-test('the parent takes all records while a member is too old for budgets', async () => {
-  const { logger, topics, route, keep } = await declaring();
-  Object.assign(logger, { agreedFormat: FORMAT.merged, formatObstacle: 'upgrade it' });
-  assert.deepEqual(await keep(), ['pods: upgrade it']);
-  assert.equal((await route('shop')).name, 'pods');
-  for (const settings of [{ 'budget.bytes': '1' }, { 'budget.topic': 'pods' }, { 'otlp.format': 'line' }])
-    await assert.rejects(topics.create('pods.early', { settings }), { code: 'topics-unsupported' });
-  logger.formatObstacle = null;
-  await keep();
-  assert.deepEqual([(await route('shop')).name, logger.log.format], ['pods.shop', FORMAT.pods]);
-});
-
 test('namespaces get topics up to the limit, and then a warning says why they do not', async () => {
-  const { logger, topics, route, keep } = await declaring();
+  const { topics, route, keep } = await declaring();
   await keep();
   const routed = await Promise.all(Array.from({ length: 600 }, (_, at) => route(`a${at}`)));
-  assert.deepEqual([new Set(routed).size, logger.log.format], [600, FORMAT.namespaces]);
+  assert.equal(new Set(routed).size, 600);
   for (let left = PARTITIONS_MAX - SPARE_PARTITIONS - 602; left > 0; left -= 500)
     await topics.create(`filler-${left}`, { partitions: Math.min(500, left) });
   assert.equal(shortageCheck(topics).find(), null);
@@ -86,52 +74,6 @@ test('namespaces get topics up to the limit, and then a warning says why they do
   assert.match(shortageCheck(topics).find(), /cannot read their lines: there are 15900 of 16000 possible/);
   await topics.delete('pods.a0');
   assert.deepEqual([topics.shortage, (await route('late')).name], [null, 'pods.late']);
-});
-
-test('beside an older member, 600 namespaces leave partitions for other topics, and give theirs back after its upgrade', async () => {
-  const { logger, topics, names, route, keep } = await declaring();
-  await keep();
-  Object.assign(logger, { formatObstacle: 'b is too old', agreedFormat: FORMAT.pods });
-  const routed = await Promise.all(Array.from({ length: 600 }, (_, at) => route(`a${at}`)));
-  await Promise.all(routed.map(write));
-  assert.equal(new Set(routed).size, NARROW_PARTITIONS_MAX - SPARE_PARTITIONS);
-  assert.match(shortageCheck(topics).find(), /b is too old/);
-  await topics.create('orders', { partitions: SPARE_PARTITIONS, validateOnly: true });
-  await Promise.all(routed.map((topic) => topic.partition(0).deleteBelow(1)));
-  assert.deepEqual([await keep(), await keep(UNUSED_MS)], [[], []]);
-  assert.equal(names().length, NARROW_PARTITIONS_MAX - SPARE_PARTITIONS);
-  logger.formatObstacle = null;
-  await keep();
-  assert.deepEqual(names(), ['pods']);
-});
-
-test('in the log of an older release, routing warns early and leaves the level to a person', async () => {
-  const { logger, topics, route, keep } = await declaring();
-  logger.rollbackFormat = FORMAT.pods;
-  await keep();
-  await topics.create('orders', { partitions: 358 });
-  assert.equal(shortageCheck(topics).find(), null);
-  assert.equal((await route('early')).name, 'pods.early');
-  assert.match(shortageCheck(topics).find(), /will soon get no topic: .* ask a person/);
-  await Promise.all(Array.from({ length: 200 }, (_, at) => route(`a${at}`)));
-  assert.match(shortageCheck(topics).find(), /cannot read their lines: .* ask a person/);
-  // These would delete the empty topics, with a command of the next level.
-  assert.deepEqual([await keep(), await keep(UNUSED_MS)], [[], []]);
-  assert.deepEqual([(await route('late')).name, logger.log.format], ['pods', FORMAT.pods]);
-  await logger.service.cluster.raiseFormat(FORMAT.namespaces);
-  assert.deepEqual([(await route('late')).name, shortageCheck(topics).find()], ['pods.late', null]);
-});
-
-test("nor do the audit's topic, declared partitions or a producer's new topic raise it", async () => {
-  const audit = { name: '__audit', settings: { 'managed.by': 'logger' } };
-  const { logger, topics, keep } = await declaring(audit, { name: 'orders', partitions: 510 });
-  logger.rollbackFormat = FORMAT.pods;
-  await topics.create('orders', { partitions: 509 });
-  assert.match((await keep()).join('\n'), /^__audit: .* ask a person\norders: .* ask a person$/);
-  await assert.rejects(topics.autoCreate('new', 'kafka'), { code: 'too-many-topics' });
-  assert.equal(logger.log.format, FORMAT.pods);
-  await topics.create('by-a-person');
-  assert.deepEqual([await keep(), logger.log.format], [[], FORMAT.namespaces]);
 });
 
 test('a topic stays if it is declared, was just routed to, or has a record, even an uncommitted one', async () => {
@@ -199,15 +141,6 @@ test('the parent takes the records that a topic would refuse', async () => {
   const { log, replicated } = logger;
   const { topics } = serviceOn({ log, replicated, lackOfRoom: () => new LoggerError('disk-full') });
   assert.equal((await topics.route(topics.named('pods'), 'full')).name, 'pods');
-});
-
-test("while the format cannot be raised, a remote cluster's share is of the lower limit", async () => {
-  const { logger, topics, keep } = await declaring({ ...PATTERN, name: 'remote-pods.prod.*' });
-  await keep();
-  Object.assign(logger, { formatObstacle: 'b is too old', agreedFormat: FORMAT.pods });
-  const parent = topics.named('remote-pods.prod');
-  const routed = await Promise.all(Array.from({ length: 300 }, (_, at) => topics.route(parent, `n${at}`)));
-  assert.equal(new Set(routed).size, (NARROW_PARTITIONS_MAX - SPARE_PARTITIONS) / 2);
 });
 
 test("a remote cluster's namespaces take only its share of the partitions, and its empty topics make room", async () => {

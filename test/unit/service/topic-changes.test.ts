@@ -1,12 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { recordsOf } from '../../../src/batch/index.ts';
-import {
-  FORMAT,
-  NARROW_PARTITIONS_MAX,
-  PARTITIONS_MAX,
-  TOPIC_PARTITIONS_MAX,
-} from '../../../src/log/index.ts';
+import { PARTITIONS_MAX, TOPIC_PARTITIONS_MAX } from '../../../src/log/index.ts';
 import { decodeSnapshot } from '../../../src/log/tables/snapshot.ts';
 import { TopicTable } from '../../../src/log/tables/topic-table.ts';
 import type { PartitionLog } from '../../../src/service/index.ts';
@@ -78,20 +73,6 @@ async function fill({ service, log }, free: number): Promise<void> {
     await service.topics.create(`filler-${left}`, { partitions: Math.min(500, left) });
 }
 
-test('only the 511th partition at a time raises the level, unless a member is too old for it', async () => {
-  const logger = await open();
-  const { service, log } = logger;
-  await service.topics.create('all', { partitions: NARROW_PARTITIONS_MAX });
-  await Promise.all([service.topics.delete('all'), service.topics.create('next', { partitions: 510 })]);
-  assert.equal(log.format, FORMAT.partitions);
-  Object.assign(logger, { formatObstacle: 'b is too old', agreedFormat: FORMAT.pods });
-  await assert.rejects(service.topics.create('wide'), { code: 'topics-unsupported' });
-  assert.equal(log.format, FORMAT.partitions);
-  logger.formatObstacle = null;
-  await service.topics.create('wide');
-  assert.deepEqual([log.format, log.tables.committed.named('wide')?.number], [FORMAT.namespaces, 512]);
-});
-
 test('a partition knows the time of its last record, also from a snapshot, but not that of its predecessor', async () => {
   const logger = await open();
   const { service, log } = logger;
@@ -123,17 +104,6 @@ test('only existing partitions count towards the limit', async () => {
   assert.equal((await appendTo(next, text('new'), STAMP)).offset, 0);
   assert.deepEqual(await valuesOf(next), ['0 new']);
   assert.throws(() => appendTo(former, text('late'), null), { code: 'unknown-topic' });
-});
-
-test('the format level rises only when no unused number is left', async () => {
-  const { service, log } = await open();
-  for (let count = 0; count < NARROW_PARTITIONS_MAX; count += 1) {
-    await service.topics.create('again');
-    await service.topics.delete('again');
-  }
-  assert.equal(log.format, FORMAT.topics);
-  assert.equal((await service.topics.create('again')).isNew, true);
-  assert.equal(log.format, FORMAT.partitions);
 });
 
 test('a logger that does not know the commit of a deletion yet keeps its clients out of the next topic', async () => {
@@ -223,8 +193,8 @@ test('a validation changes nothing, and refuses what the change would', async ()
   assert.equal(log.end, end);
 });
 
-test('a pattern and a zone for searches are checked, and need no more than any setting', async () => {
-  const { service, log } = await open();
+test('a pattern and a zone for searches are checked', async () => {
+  const { service } = await open();
   for (const [settings, message] of [
     [{ 'search.pattern': '(?<level>' }, /missing closing/],
     [{ 'search.pattern': '(?<a>x)(?=y)' }, /unsupported/],
@@ -242,26 +212,6 @@ test('a pattern and a zone for searches are checked, and need no more than any s
   }
   const settings = { 'search.pattern': `(?<level>\\w)${'x'.repeat(300)}`, 'search.timezone': 'Asia/Kolkata' };
   assert.deepEqual((await service.topics.create('jobs', { settings })).settings.given, settings);
-  assert.equal(log.format, FORMAT.partitions);
-});
-
-test('taking back a setting that no topic can have keeps the format level', async () => {
-  const { service, log } = await open();
-  await service.topics.configure(TOPIC.name, { 'retention.ms': null }, { replace: true });
-  assert.equal(log.format, FORMAT.plain);
-});
-
-test('while a logger is too old for partitions, only topics that ask for nothing new are created', async () => {
-  const kafka = await open();
-  const { service } = kafka;
-  kafka.agreedFormat = FORMAT.renames;
-  kafka.formatObstacle = 'logger-2 is too old';
-  const { settings } = await service.topics.create('plain', { origin: 'kafka' });
-  assert.deepEqual([settings.timestampType, kafka.log.format], ['LogAppendTime', FORMAT.topics]);
-  const refused = { code: 'topics-unsupported', message: 'logger-2 is too old' };
-  await assert.rejects(service.topics.create('new', { partitions: 2 }), refused);
-  await assert.rejects(service.topics.create('new', { settings: { 'retention.ms': '1' } }), refused);
-  await assert.rejects(service.topics.addPartitions('plain', 2), refused);
 });
 
 test('max.message.bytes refuses a larger batch, unless it repeats a stored one', async () => {

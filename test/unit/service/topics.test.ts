@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { recordsOf } from '../../../src/batch/index.ts';
-import { FORMAT } from '../../../src/log/index.ts';
 import { keepTopics } from '../../../src/service/declared-topics.ts';
 import type { PartitionLog } from '../../../src/service/index.ts';
 import { infoOf } from '../../../src/service/index.ts';
@@ -146,6 +145,7 @@ test('a creation that was truncated is not confirmed by the commit of other reco
   kafka.follow(null);
   await kafka.log.truncate(0);
   kafka.replicate('other');
+  kafka.replicate('another');
   kafka.commitTo();
   await Promise.all([first, second]);
 });
@@ -174,14 +174,4 @@ test('an append behind a deletion is refused once the deletion is committed', as
     code: 'unknown-topic',
   });
   await deleting;
-});
-
-test('only the first rename of the default topic announces its format level', async () => {
-  const { service, log } = await TestLogger.open({ appendTimeoutMs: 1000 });
-  await service.topics.create('orders');
-  assert.deepEqual([log.end, log.tables.atEnd.format], [1, FORMAT.topics]);
-  await service.topics.renameDefault('audit');
-  assert.deepEqual([log.end, log.tables.atEnd.format], [3, FORMAT.renames]);
-  await service.topics.renameDefault('other');
-  assert.equal(log.end, 4);
 });

@@ -3,7 +3,6 @@ import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { GroupRefusal } from '../../../../src/groups/index.ts';
 import { errorNameOf } from '../../../../src/kafka/errors.ts';
-import { FORMAT } from '../../../../src/log/index.ts';
 import { KafkaClient } from '../../../support/kafka-client.ts';
 import { kafkaServer, type TestServerOptions } from '../../../support/kafka-server.ts';
 import { loneLogger } from '../../../support/test-logger.ts';
@@ -72,15 +71,6 @@ test('a group has no offset in a missing topic or partition, which is no error',
     { name, partitionIndexes: [3] },
   ];
   assert.deepEqual(await fetch(asked), [['0: -1 NONE', '1: -1 NONE'], ['3: -1 NONE']]);
-});
-
-test('in a topic with one partition, groups need no higher format level', async (t) => {
-  const { commit, remove, logger } = await start(t, 1);
-  const { log } = logger;
-  const before = log.end;
-  await commit([0]);
-  await remove(name, 0);
-  assert.deepEqual([log.end - before, log.tables.atEnd.format], [2, FORMAT.topics]);
 });
 
 test('a member with the protocol of KIP-848 gets all partitions, and is described with them', async (t) => {

@@ -57,13 +57,6 @@ describe('Produce', () => {
     assert.ok((append.mock.calls[0]?.arguments[0][0]?.buffer.byteLength as number) <= Buffer.poolSize);
   });
 
-  test('a batch that is stored without its compression is admitted by its plain size', async (t) => {
-    const { connect, kafka } = await servedLog(t, { limits: { recordBytes: 10_000 } });
-    kafka.formatObstacle = 'an old logger';
-    const answer = await answerTo(await connect(), gzipped(batchOf(['a'.repeat(2 ** 21)])));
-    assert.equal(answer.error, 'NOT_ENOUGH_REPLICAS');
-  });
-
   test('answers once a majority has the batch, with acks=1 too', async (t) => {
     const { connect, kafka } = await servedLog(t);
     kafka.commits = false;
@@ -296,23 +289,16 @@ describe('Produce', () => {
     assert.equal(kafka.log.end, 1);
   });
 
-  test('compressed batches are stored without compression until all loggers can store them', async (t) => {
+  test('compressed batches are stored with their compression, and once', async (t) => {
     const { connect, kafka } = await servedLog(t);
     const client = await connect();
     const batch = (sequence: number): Buffer => gzipped(batchOf(['a', 'b'], { ...PRODUCER, sequence }));
     const attributes = async (offset: number): Promise<number | undefined> =>
       (await kafka.log.read(offset, { maxBytes: 1, below: kafka.log.end }))[0]?.readUInt16BE(21);
-    kafka.formatObstacle = 'an old logger';
-    assert.equal((await answerTo(client, batch(0))).baseOffset, 0);
-    kafka.formatObstacle = null;
-    assert.equal((await answerTo(client, batch(2))).baseOffset, 2);
-    assert.deepEqual([await attributes(0), await attributes(2)], [8, 9]);
+    for (const sequence of [0, 2, 0, 2])
+      assert.equal((await answerTo(client, batch(sequence))).baseOffset, sequence);
+    assert.deepEqual([await attributes(0), await attributes(2)], [9, 9]);
     assert.deepEqual(await valuesOf(kafka), ['a', 'b', 'a', 'b']);
-    for (const storesCompressed of [true, false]) {
-      kafka.formatObstacle = storesCompressed ? null : 'an old logger';
-      for (const sequence of [0, 2])
-        assert.equal((await answerTo(client, batch(sequence))).baseOffset, sequence, 'it was sent again');
-    }
     assert.equal(kafka.log.end, 4);
   });
 

@@ -89,7 +89,6 @@ test('a name is created once, and a deleted topic leaves nothing to the next one
   log.append([nextBatch(log, { topic: 1, values: ['a', 'b'] })]);
   command(log, { delete: 'first' });
   assert.equal(log.tables.atEnd.isOpen(1), false);
-  assert.equal(log.tables.freeNumber(log.first), 2, 'the log still has batches of number 1');
   command(log, { create: { ...topic, number: 2, id: 'third' } });
   assert.equal(log.tables.atEnd.named('orders')?.id, 'third');
   assert.equal(log.tables.endOf(2), 0);
@@ -113,7 +112,7 @@ test('a topic with the number of a deleted one begins anew for its producers', a
   command(log, { delete: 'first' });
   log.noteCommit((await log.sync()).end);
   await log.deleteBelow(log.end);
-  assert.equal(log.tables.freeNumber(log.first), 1);
+  assert.deepEqual(log.tables.freeNumbers(1), [1]);
   command(log, { create: { name: 'later', number: 1, id: 'second' } });
   assert.equal(log.partition(log.tables.placeOf(1)).producer(7n), null);
   assert.deepEqual(log.judge(producer, 1, contentCrc(once()), 1), { kind: 'next' });

@@ -117,12 +117,6 @@ test('a wiped logger takes the name of its peers before there is a leader', asyn
   assert.deepEqual((await cluster.start({ c: 'audit' })).names, thrice('logs'));
 });
 
-test('a log without other topics and groups is renamed without a command', async () => {
-  const cluster = await new Cluster().start(all('logs'));
-  await cluster.start({ b: 'audit', c: 'audit' });
-  assert.deepEqual([cluster.names, cluster.commands], [thrice('audit'), []]);
-});
-
 test('any other log is renamed by one command', async () => {
   const cluster = (await new Cluster().start(all('logs'))).createTopic('orders');
   await cluster.start(all('audit'));
