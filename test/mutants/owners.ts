@@ -64,7 +64,6 @@ export const OWNER_MUTANTS = {
     ['known?.reading?.pattern === reading?.pattern', 'known?.reading?.zone === reading?.zone'],
     'true',
   ),
-  ...without('api/ingest/otlp/index.ts', 'api/ingest/otlp-twins', 'origin.isOfSdk ? `', ['origin.isOfSdk']),
   ...withoutEach('api/ingest/otlp/index.ts', 'api/request/remote-clusters', ['${cluster}']),
   ...without('groups/subscriptions.ts', 'groups/twins', '[topicRegex, topicNames]', [
     'topicRegex',

@@ -5,15 +5,12 @@ const ATTEMPT = 'src/api/ingest/repeats/attempt.ts';
 const CONTAINER = 'src/api/ingest/repeats/container.ts';
 const INGEST = 'src/api/ingest/ingest.ts';
 const INHERITED = 'src/api/ingest/repeats/inherited.ts';
-const OVERLAP = 'src/api/ingest/repeats/overlap.ts';
 const RECEIPTS = 'src/api/ingest/repeats/receipts.ts';
 const SENDERS = 'src/api/ingest/repeats/senders.ts';
 const SIGNATURE = 'src/api/ingest/repeats/signature.ts';
 const TAILS = 'src/api/ingest/repeats/tails.ts';
-const UNMATCHED = 'src/api/ingest/repeats/unmatched.ts';
 
 const repeats = unit('api/ingest/repeats');
-const random = unit('api/ingest/repeats-random');
 const tails = unit('api/ingest/tails');
 const twins = unit('api/ingest/repeats-twins');
 
@@ -26,36 +23,12 @@ const FAULTS: Faults = {
     '    return batches ?? [...batches.filter(',
     repeats,
   ],
-  'a refused copy cancels the other': [
-    ATTEMPT,
-    'new Overlap(this.parts.overlapOf(run))',
-    'this.parts.overlapOf(run) ?? new Overlap()',
-    repeats,
-  ],
-  'one copy cancels many': [UNMATCHED, 'to = at;', '', repeats],
-  'an inherited line cancels both copies': [OVERLAP, ' || matched.includes(signature)', '', repeats],
-  'ambiguous inherited lines cancel a copy': [INHERITED, 'seed)) === 1', 'seed)) > 0', repeats],
-  'a write that is stored in part cancels its rest': [
-    INHERITED,
-    'if (isTimeShared &&',
-    'if (false &&',
-    repeats,
-  ],
-  'equal texts differ by 20 bits of their times': [SIGNATURE, '(seed ^ lowNanos)', 'seed', repeats],
+  'equal texts differ by 20 bits of their times': [SIGNATURE, '(seed ^ lowNanos)', 'seed', twins],
   'a failed request leaves no doubt': [SENDERS, 'sender.doubtfulRequests = DOUBTFUL_REQUESTS;', '', repeats],
-  'a repeat notes lines that were paired': [ATTEMPT, 'offeredBefore.has(index)', 'true', repeats],
-  'a repeat notes no lines': [ATTEMPT, 'offeredBefore.has(index)', 'false', random],
   'an older receipt alone drops lines': [
     ATTEMPT,
-    'inherited.hasEqual(this.#log, source, text)',
+    'inherited.hasEqual(this.#log, sourceOf(id.sender, containerCrc), text)',
     'true',
-    repeats,
-  ],
-  'an old line’s second copy completes a write': [INHERITED, 'end.latest) > 0', 'end.latest) !== 0', repeats],
-  'a write after a step of the clock counts as complete': [
-    INHERITED,
-    'end.latest) < 0',
-    'end.latest) > 0',
     repeats,
   ],
   'a request outlasts its epoch': [INGEST, 'attempt.parts.epoch !== service.cluster.epoch', 'false', repeats],

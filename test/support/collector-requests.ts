@@ -10,7 +10,6 @@ export interface Sent {
   readonly text: string;
   /** Nanoseconds after BEGAN_MS. */
   readonly at?: number;
-  readonly reader?: string;
   readonly namespace?: string;
   readonly pod?: string;
   readonly uid?: string;
@@ -18,8 +17,8 @@ export interface Sent {
   /** A number must be below 128. */
   readonly restarts?: string | number;
   readonly stream?: string;
-  readonly isTimeShared?: boolean;
-  readonly sdk?: string;
+  /** Further attributes of the record. */
+  readonly attributes?: Readonly<Record<string, string>>;
 }
 
 const INT_VALUE_TAG = 3 << 3;
@@ -37,25 +36,22 @@ function time(id: number, nanos: number): Buffer {
 let observed = 0;
 
 function resourceLogsOf(sent: Sent) {
-  const { text, at = 0, reader, stream = 'stdout' } = sent;
+  const { text, at = 0, stream = 'stdout', attributes = {} } = sent;
   const names = Object.entries({
     'k8s.namespace.name': sent.namespace ?? 'shop',
     'k8s.pod.name': sent.pod ?? 'web',
     'k8s.pod.uid': sent.uid ?? '0a',
     'k8s.container.name': sent.container ?? 'app',
     'k8s.container.restart_count': sent.restarts ?? '0',
-    ...(sent.sdk && { 'telemetry.sdk.name': sent.sdk }),
   });
   observed += 1;
   const record = [time(1, at), field(5, field(1, text)), pair(6, 'log.iostream', stream), time(11, observed)];
-  if (reader) record.push(pair(6, 'dlog.reader', reader));
-  if (sent.isTimeShared) record.push(pair(6, 'dlog.shared_time', 'true'));
+  record.push(...Object.entries(attributes).map(([key, value]) => pair(6, key, value)));
   const resource = field(1, ...names.map(([key, value]) => pair(1, key, value)));
   return field(1, resource, field(2, field(2, ...record)));
 }
 
 export const requestOf = (...lines: Sent[][]) => Buffer.concat(lines.flat().map(resourceLogsOf));
-export const by = (reader: string, lines: Sent[]) => lines.map((line) => ({ ...line, reader }));
 export const numbered = (count: number) =>
   Array.from({ length: count }, (_, at) => ({ text: `line ${at}`, at }));
 export const textsOf = (lines: Sent[]) => lines.map(({ text }) => text);

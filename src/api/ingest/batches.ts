@@ -162,7 +162,6 @@ export interface Filling<Batch> {
 }
 
 export interface Encoding {
-  readonly compresses: boolean;
   /** Merging compresses the batches again, unless `isFinal`, so speed counts more than size. */
   readonly isMergedSoon?: boolean;
   /** Called with the size of all finished batches whenever it grows, and may throw to stop. */
@@ -196,7 +195,7 @@ export async function encode<Result, Batch extends OfferedBatch>(
 async function encodeNow<Result, Batch extends OfferedBatch>(
   steps: Steps<Result>,
   batches: Filling<Batch>,
-  { compresses, isMergedSoon, onSize }: Encoding,
+  { isMergedSoon, onSize }: Encoding,
 ): Promise<{ result: Result; stored: Batch[] }> {
   const stored: Batch[] = [];
   let sizeBytes = 0;
@@ -207,7 +206,7 @@ async function encodeNow<Result, Batch extends OfferedBatch>(
   const keep = async (full: readonly Batch[]): Promise<void> => {
     for (const batch of full) {
       if (loopShare.spent()) await loopShare.turn();
-      const bytes = compresses ? await compress(batch.bytes) : batch.bytes;
+      const bytes = await compress(batch.bytes);
       if (bytes !== batch.bytes) freeWithRest(batch.bytes);
       stored.push({ ...batch, bytes });
       sizeBytes += bytes.length;

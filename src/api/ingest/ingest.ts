@@ -127,9 +127,7 @@ async function storeBody(
     recordBytes: limits.recordBytes,
     route: isByNamespace ? route : null,
   });
-  const compresses = service.cluster.storesCompressed;
   const { result: oversized, stored } = await encode(read(body, destinations), destinations, {
-    compresses,
     isMergedSoon: destinations.main.takesLines,
     onSize(sizeBytes) {
       if (left.aborted) throw new LoggerError('invalid-request', 'the connection ended before the answer');
@@ -137,8 +135,6 @@ async function storeBody(
       ticket.resize(Math.min(body.length + sizeBytes, pendingBytes));
     },
   });
-  if (compresses && !service.cluster.storesCompressed)
-    throw new LoggerError('not-ready', 'a logger that is too old for compressed batches has just joined');
   // This logger may lead again. It would then find these lines neither in its memory nor among the earlier leaders'.
   if (attempt && attempt.parts.epoch !== service.cluster.epoch) throw new LoggerError('not-leader');
   const batches = attempt?.withReceipts(stored, log) ?? stored;

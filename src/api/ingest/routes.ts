@@ -84,7 +84,6 @@ async function postLogs(
 ): Promise<FastifyReply> {
   const { headers } = request;
   const cluster = identityOf(request.raw.headers)?.cluster;
-  // Not a header field: loggers of 0.10.0 would ignore that, and take the list as a sign that the cluster's lines arrive.
   const { nodes } = readQuery(request.query, cluster === undefined || isLoki ? [] : ['nodes']);
   if (nodes !== undefined && nodes !== 'true') throw new LoggerError('invalid-request', 'nodes must be true');
   const type = contentType(headers, [PROTOBUF, JSON_TYPE], PROTOBUF);

@@ -1,31 +1,18 @@
-// What it costs to store each line once. The three loggers run at the same time, so that a busy machine slows them alike.
+// What it costs to store each line once. The two loggers run at the same time, so that a busy machine slows them alike.
 import type { Report } from '../reports.ts';
 import { shown } from '../table.ts';
 import { requestsOf } from './requests.ts';
 import { BY_NAMESPACE, ingest, startLoggers } from './store.ts';
-import { type Poll, type TextOptions, textName, Workload } from './workload.ts';
-
-/** Every tenth pod is within its first lines, which both readers send. */
-const withNewPods = ({ atMs, pods }: Poll): Poll => ({
-  atMs,
-  pods: pods.flatMap((one) =>
-    one.pod.slot % 10 === 9 ? ['first', 'all'].map((reader) => ({ ...one, reader })) : one,
-  ),
-});
+import { type TextOptions, textName, Workload } from './workload.ts';
 
 export async function repeats(options: TextOptions) {
   const polls = [...new Workload(options).polls(options.megabytes)];
-  const single = await requestsOf(polls);
-  const doubled = await requestsOf(polls.map(withNewPods));
-  const side = async (name: string, requests: Buffer[], isNamed: boolean) => {
+  const requests = await requestsOf(polls);
+  const side = async (name: string, isNamed: boolean) => {
     await using rig = await startLoggers(1);
     return { name, ...(await ingest(rig, BY_NAMESPACE, requests, isNamed)) };
   };
-  const sides = await Promise.all([
-    side('without Dlog-Sender', single, false),
-    side('with it', single, true),
-    side('and two readers for a tenth of the pods', doubled, true),
-  ]);
+  const sides = await Promise.all([side('without Dlog-Sender', false), side('with it', true)]);
   return { text: textName(options), megabytes: options.megabytes, sides };
 }
 

@@ -1,4 +1,4 @@
-// Polls as the chart's collector sends them: OTLP in protobuf, with gzip. They are made in advance, so the sender needs little processor time.
+// Polls as an OpenTelemetry Collector sends them: OTLP in protobuf, with gzip. They are made in advance, so the sender needs little processor time.
 import { setImmediate, setTimeout as sleep } from 'node:timers/promises';
 import { gzipSync } from 'node:zlib';
 import protobuf from 'protobufjs/minimal.js';
@@ -38,7 +38,7 @@ function resourceOf(pod: Pod): Uint8Array {
 export function protobufOf({ atMs, pods }: Poll, withSeverity = false): Uint8Array {
   const writer = protobuf.Writer.create();
   let observed = BigInt(atMs) * 1_000_000n;
-  for (const { pod, lines, reader } of pods) {
+  for (const { pod, lines } of pods) {
     writer.uint32(delimited(1)).fork().uint32(delimited(1)).bytes(resourceOf(pod));
     writer.uint32(delimited(2)).fork().uint32(delimited(1)).string('');
     for (const { nanos, text, level } of lines) {
@@ -46,7 +46,6 @@ export function protobufOf({ atMs, pods }: Poll, withSeverity = false): Uint8Arr
       writer.uint32(delimited(2)).fork().uint32(fixed(1)).fixed64(longOf(nanos));
       if (withSeverity && level !== null) writer.uint32(delimited(3)).string(level);
       writer.uint32(delimited(5)).fork().uint32(delimited(1)).string(text).ldelim();
-      if (reader) writer.uint32(delimited(6)).bytes(keyValue('dlog.reader', reader));
       writer.uint32(delimited(6)).bytes(STDOUT).uint32(fixed(11)).fixed64(longOf(observed)).ldelim();
     }
     writer.ldelim().ldelim();

@@ -39,7 +39,7 @@ export interface Line extends Message {
 
 export interface Poll {
   readonly atMs: number;
-  readonly pods: readonly { readonly pod: Pod; readonly lines: readonly Line[]; readonly reader?: string }[];
+  readonly pods: readonly { readonly pod: Pod; readonly lines: readonly Line[] }[];
 }
 
 const NODES = 4;

@@ -4,8 +4,8 @@
 import { NotJson, TOKEN } from '../../../contract/json-reader.ts';
 import { JsonScanner } from '../../../contract/json-scanner.ts';
 import { isObject } from '../../../lib/shapes.ts';
+import { withoutMark } from '../../../lib/text-input.ts';
 import type { Steps } from '../../../lib/turns.ts';
-import { withoutMark } from '../../request/records.ts';
 import { type Encoded, FIELDS_MAX, LISTS, Malformed, type OtlpEncoding, type Visitor } from './encoding.ts';
 import {
   type Decoded,

@@ -27,7 +27,7 @@ function encoded(values: readonly Buffer[], plain: Buffer[], onSize: (sizeBytes:
       yield;
     }
   }
-  return encode(steps(), batches, { compresses: true, onSize });
+  return encode(steps(), batches, { onSize });
 }
 
 test('a body is compressed well, but fast while another waits', async () => {
@@ -99,7 +99,7 @@ async function encodedForMerging(length: number, count: number, sizeBytes: numbe
       yield;
     }
   }
-  const { stored } = await encode(steps(), batches, { compresses: true, isMergedSoon: true, onSize() {} });
+  const { stored } = await encode(steps(), batches, { isMergedSoon: true, onSize() {} });
   for (const [at, { bytes }] of stored.entries()) stampBatch(bytes, at * count, 1);
   return stored.map(({ bytes }) => bytes);
 }

@@ -10,11 +10,9 @@ const TIME = Buffer.alloc(9, 0x09);
 TIME.writeBigUInt64LE(1_790_000_000_000_000_000n, 1);
 
 /** The headers that a line of this source is stored with. */
-function labelsOf({ scope, stream, isOfSdk = false, ...resource }): string {
+function labelsOf({ scope, stream, ...resource }): string {
   const names = Object.entries(resource).map(([name, value]) => attribute(1, `k8s.${name}.name`, value));
-  if (isOfSdk) names.push(attribute(1, 'telemetry.sdk.name', 'opentelemetry'));
-  const attributes = [attribute(6, 'log.iostream', stream), attribute(6, 'dlog.reader', 'all')];
-  const record = field(2, TIME, field(5, field(1, 'line')), ...attributes);
+  const record = field(2, TIME, field(5, field(1, 'line')), attribute(6, 'log.iostream', stream));
   const request = field(1, field(1, ...names), field(2, field(1, field(1, scope)), record));
   const [{ headers }] = recordsOf(otlpBatches(PROTOBUF_ENCODING, request));
   return JSON.stringify(headers.map((header) => Object.values(header).map(String)));
@@ -25,11 +23,4 @@ testTwins(
   { namespace: 'shop', pod: 'web-0', container: 'app', scope: 'one', stream: 'stdout' },
   { namespace: 'bank', pod: 'web-1', container: 'job', scope: 'two', stream: 'stderr' },
   (first, second) => labelsOf(first) === labelsOf(second),
-);
-
-testTwins(
-  "the collector's mark, which stays in the fields of an SDK's line",
-  { namespace: 'shop', pod: 'web-0', container: 'app', scope: 'one', stream: 'stdout', isOfSdk: false },
-  { isOfSdk: true },
-  (first, second) => labelsOf(first).includes('dlog.reader') === labelsOf(second).includes('dlog.reader'),
 );

@@ -1,14 +1,11 @@
-// Two readers with random leads, through lost answers, partly stored requests, failovers and late older requests.
+// A sender's requests through lost answers, partly stored requests, failovers and late older requests.
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { by, requestOf, type Sent, SMALL_BATCHES, setUp } from '../../../support/collector-requests.ts';
+import { requestOf, type Sent, SMALL_BATCHES, setUp } from '../../../support/collector-requests.ts';
 import { Random, SEED } from '../../../support/random.ts';
 
 const ROUNDS = Number(process.env.ROUNDS ?? 2);
 const LINES = 240;
-/** Only `all` sends the later lines, and it leaves the last ones unmarked. */
-const FIRST_LINES = 120;
-const MARKED_LINES = 180;
 
 const namesOf = (lines: Sent[]) => lines.map(({ text, at }) => `${text} at ${at}`);
 const printed = (lineOf: (index: number) => Sent) =>
@@ -29,35 +26,22 @@ function equalTextsAndTimes(random: Random): Sent[] {
   let at = 0;
   return printed(() => {
     if (random.chance(chanceOfWrite)) at += 1;
-    return { text: random.pick(['same', 'same', 'other', '']), at, isTimeShared: true };
+    return { text: random.pick(['same', 'same', 'other', '']), at };
   });
 }
 
-function missingOf(wanted: Sent[], stored: Sent[]): string[] {
-  const left = Map.groupBy(namesOf(stored), (name) => name);
-  return namesOf(wanted).filter((name) => left.get(name)?.pop() === undefined);
-}
-
-/** Returns the stored lines. The pod may be deleted at any time, so each success must leave all that either reader has sent. */
-async function ship(t, format: string, random: Random, all: Sent[], chanceOfFailover: number) {
+/** After each success, the log must have exactly the lines that were sent. */
+async function ship(t, format: string, random: Random, all: Sent[]): Promise<void> {
   const { post, storePartly, lines, failOver } = await setUp(t, format, SMALL_BATCHES);
-  const readers = [
-    by('first', all.slice(0, FIRST_LINES)),
-    [...by('all', all.slice(0, MARKED_LINES)), ...all.slice(MARKED_LINES)],
-  ].map((own) => ({ own, sent: 0 }));
-  const read = () => {
-    const reader = random.pick(readers);
-    const part = reader.own.slice(reader.sent, reader.sent + random.pick([1, 2, 5, 30]));
-    reader.sent += part.length;
-    return part;
-  };
   const answered: Buffer[] = [];
   const disturb = async () => {
-    if (random.chance(chanceOfFailover)) await failOver();
+    if (random.chance(0.4)) await failOver();
     if (answered.length > 0 && random.chance(0.3)) assert.equal(await post(random.pick(answered)), 200);
   };
-  while (readers.some(({ own, sent }) => sent < own.length)) {
-    const body = requestOf(read(), read(), read());
+  for (let sent = 0; sent < all.length; ) {
+    const part = all.slice(sent, sent + random.pick([1, 2, 5, 30, 60]));
+    sent += part.length;
+    const body = requestOf(part);
     await disturb();
     while (random.chance(0.5)) {
       await storePartly(body, random.pick([0, 1, 2, Infinity]));
@@ -65,32 +49,19 @@ async function ship(t, format: string, random: Random, all: Sent[], chanceOfFail
     }
     assert.equal(await post(body), 200);
     answered.push(body);
-    const acknowledged = all.slice(0, Math.max(...readers.map(({ sent }) => sent)));
-    assert.deepEqual(missingOf(acknowledged, await lines()), [], `lines are lost with SEED=${random.seed}`);
+    assert.deepEqual(namesOf(await lines()), namesOf(all.slice(0, sent)), `SEED=${random.seed}`);
   }
-  return lines();
 }
 
-const CASES = [
-  { name: 'equal times are stored once and in order', print: equalTimes },
-  { name: 'equal texts are stored once and in order', print: equalTexts },
-  {
-    name: 'equal texts and times are stored once and in order by one leader',
-    print: equalTextsAndTimes,
-    chanceOfFailover: 0,
-  },
-  { name: 'equal texts and times are never dropped', print: equalTextsAndTimes, mayDouble: true },
-];
+const CASES = { times: equalTimes, texts: equalTexts, 'texts and times': equalTextsAndTimes };
 
 for (const format of ['line', 'json'])
   describe(`in the form ${format}, through random faults`, () => {
-    for (const { name, print, chanceOfFailover = 0.4, mayDouble } of CASES)
-      test(`lines with ${name}`, async (t) => {
+    for (const [name, print] of Object.entries(CASES))
+      test(`lines with equal ${name} are stored once and in order`, async (t) => {
         for (let seed = SEED; seed < SEED + ROUNDS; seed += 1) {
           const random = new Random(seed);
-          const all = print(random);
-          const stored = await ship(t, format, random, all, chanceOfFailover);
-          if (!mayDouble) assert.deepEqual(namesOf(stored), namesOf(all), `SEED=${seed}`);
+          await ship(t, format, random, print(random));
         }
       });
   });

@@ -4,7 +4,7 @@ import { createServer, type RequestListener, request } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { type TestContext, test } from 'node:test';
 import { gzipSync, zstdCompressSync } from 'node:zlib';
-import { isCompressed } from '../../../../src/batch/index.ts';
+import { isCompressed, plainBatch } from '../../../../src/batch/index.ts';
 import { LoggerError } from '../../../../src/errors.ts';
 import { RECORDS_PER_APPEND_MAX } from '../../../../src/limits.ts';
 import { Tokens } from '../../../../src/security/index.ts';
@@ -80,22 +80,20 @@ test('a cut line is marked with its size, and counted in the answer', async (t) 
   assert.equal(next?.value, 'next');
 });
 
-test('batches are compressed unless a member is too old', async (t) => {
+test('batches are compressed', async (t) => {
   const api = await startApi(t);
   await lines(api, 'a line\n'.repeat(200));
-  api.logger.formatObstacle = 'a member is too old';
-  await lines(api, 'a line\n'.repeat(200));
-  assert.deepEqual((await api.logger.batches()).map(isCompressed), [true, false]);
-  assert.deepEqual(await values(api), Array(400).fill('a line'));
+  assert.deepEqual((await api.logger.batches()).map(isCompressed), [true]);
+  assert.deepEqual(await values(api), Array(200).fill('a line'));
 });
 
 test("lines fit a topic's max.message.bytes even without compression", async (t) => {
   const api = await startApi(t);
   await api.service.topics.configure('test', { 'max.message.bytes': '1000' });
-  api.logger.formatObstacle = 'a member is too old';
   const answer = await lines(api, `${'a line\n'.repeat(500)}${'x'.repeat(1000)}`);
   assert.deepEqual(JSON.parse(answer.text), { offset: 0, count: 501, epoch: 1, truncated: 1 });
-  assert.ok((await api.logger.batches()).every(({ length }) => length <= 1000));
+  for (const batch of await api.logger.batches())
+    assert.ok((isCompressed(batch) ? await plainBatch(batch) : batch).length <= 1000);
 });
 
 test('the partition is chosen by a parameter, and for OTLP by a header field', async (t) => {

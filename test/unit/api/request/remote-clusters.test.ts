@@ -9,7 +9,7 @@ import { Reviews, readRemoteTokens, readTokens } from '../../../../src/security/
 import { kafkaAs } from '../../../support/access-matrix.ts';
 import { assertProblem, send, startApi } from '../../../support/api.ts';
 import { runInProcess } from '../../../support/cli-in-process.ts';
-import { by, requestOf } from '../../../support/collector-requests.ts';
+import { requestOf } from '../../../support/collector-requests.ts';
 import { collectedRequest } from '../../../support/ingest.ts';
 import { servedLog } from '../../../support/kafka-log.ts';
 import { RbacDouble } from '../../../support/rbac.ts';
@@ -228,9 +228,9 @@ test("a remote cluster's resource is stored flat, with plain keys and a bounded 
 
 test('equal requests of two clusters are both stored, each with its cluster, and a repeat is not', async () => {
   const line = { text: 'twin', namespace: 'twins', pod: 'db-0' };
-  const requests = [requestOf(by('first', [line])), requestOf(by('all', [line]))];
-  for (const body of [...requests, ...requests])
-    for (const cluster of ['prod', 'staging']) assert.equal((await post(cluster, body)).status, 200);
+  const body = requestOf([line]);
+  for (const cluster of ['prod', 'staging', 'prod', 'staging'])
+    assert.equal((await post(cluster, body)).status, 200);
   const found = (await rowsOf('admin', '*', 'twin')).map(({ topic, source }) => `${topic} ${source.cluster}`);
   assert.deepEqual(found.sort(), ['remote-pods.prod.twins prod', 'remote-pods.staging.twins staging']);
 });
