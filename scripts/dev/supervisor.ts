@@ -27,8 +27,7 @@ const PORTS: Readonly<Record<string, string>> = {
   logger: DLOG_API_PORT,
   producer: DLOG_PRODUCER_PORT,
   collector: COLLECTOR_PORT,
-  // Without this argument, the watcher runs beside the OpenTelemetry Collector, which has the port.
-  ...(command[1]?.startsWith('--config=') && { events: COLLECTOR_PORT }),
+  events: COLLECTOR_PORT,
 };
 const port = PORTS[basename(dirname(command[0] ?? ''))];
 

@@ -1,36 +1,25 @@
-// Runs the collector in real time: it calls the polls and turns, and sends the queue, one request at a time for each topic.
-import { setTimeout as sleep } from 'node:timers/promises';
-import type { ShippingMetrics } from '../shipping/metrics.ts';
-import type { Request } from '../shipping/otlp.ts';
-import { type Sequel, sequelOf } from '../shipping/rejections.ts';
-import type { Address, Sender } from '../shipping/sender.ts';
-import type { Settings } from '../shipping/settings.ts';
-import { type Collector, POLL_MS, type Warn } from './collector.ts';
-import { redirect } from './former-topics.ts';
+// Runs the collector in real time: it calls the polls and turns, and passes the queue to the sending loop.
+import { insist } from '../shipping/insist.ts';
+import { SendingLoop, type SendingParts, type SendingQueue } from '../shipping/sending-loop.ts';
+import { isConfigured } from '../shipping/settings.ts';
+import { type Collector, POLL_MS } from './collector.ts';
 import type { Queue } from './queue.ts';
 
-interface DriverParts {
-  readonly settings: Pick<Settings, 'topics'>;
+interface DriverParts extends SendingParts {
   readonly collector: Collector;
   readonly queue: Queue;
-  readonly sender: Sender;
-  readonly metrics: ShippingMetrics;
-  readonly warn: Warn;
 }
 
-const RETRY_MS = 1000;
 /** For reading what only this process still has, and then for sending it. Kubernetes kills the pod after 30 s. */
-const STOP_WAIT = { readingMs: 20_000, sendingMs: 2000 };
+const STOP_WAIT = { readingMs: 20_000, sendingMs: 2000, responseMs: 2000 };
 /** The queue of a former topic goes first, because it may end up in a current one. */
 const FORMER_WAIT_MS = 30_000;
-const { signal: NEVER } = new AbortController();
 
 export class Driver {
   readonly collector: Collector;
   readonly queue: Queue;
   readonly #parts: DriverParts;
-  /** By the header Dlog-Topic. */
-  readonly #sending = new Map<string, Promise<void>>();
+  readonly #loop: SendingLoop;
   readonly #startedMs = performance.now();
   #pollMs = 0;
   #cancel = (): void => {};
@@ -40,6 +29,7 @@ export class Driver {
     this.collector = parts.collector;
     this.queue = parts.queue;
     this.#parts = parts;
+    this.#loop = new SendingLoop(this.#sendingQueue(), 'log lines', parts);
     this.#step();
   }
 
@@ -49,7 +39,7 @@ export class Driver {
     const startedMs = performance.now();
     this.collector.stop(startedMs, () => performance.now() - startedMs < STOP_WAIT.readingMs);
     this.#startSending();
-    await Promise.race([Promise.all(this.#sending.values()), sleep(STOP_WAIT.sendingMs)]);
+    await this.#loop.stop(STOP_WAIT);
   }
 
   #step(): void {
@@ -57,7 +47,7 @@ export class Driver {
     this.#cancel();
     if (performance.now() >= this.#pollMs) {
       this.collector.poll(performance.now());
-      this.#try(() => this.queue.tidy());
+      this.#tidy();
       this.#pollMs = performance.now() + POLL_MS;
     }
     const isBusy = this.collector.work(performance.now());
@@ -71,66 +61,36 @@ export class Driver {
     }
   }
 
-  #isCurrent(topic: string): boolean {
-    return this.#parts.settings.topics.some(({ header }) => header === topic);
-  }
-
   #startSending(): void {
     const waiting = this.queue.topics.filter((topic) => this.queue.batchesOf(topic) > 0);
-    const former = waiting.filter((topic) => !this.#isCurrent(topic));
+    const former = waiting.filter((topic) => !isConfigured(this.#parts.settings, topic));
     const isEarly = performance.now() - this.#startedMs < FORMER_WAIT_MS;
-    for (const topic of isEarly && former.length > 0 ? former : waiting) {
-      if (this.#sending.has(topic)) continue;
-      const sending = this.#send(topic).finally(() => this.#sending.delete(topic));
-      this.#sending.set(topic, sending);
-    }
+    for (const topic of isEarly && former.length > 0 ? former : waiting) this.#loop.start(topic);
   }
 
-  async #deliver(address: Address, request: Request): Promise<Sequel> {
-    const { sender, settings } = this.#parts;
-    if (this.#isCurrent(address.topic))
-      return sequelOf(request, await sender.send(address, request, NEVER), Date.now());
-    const outcome = await sender.sendUnlessRefused(address, request, NEVER);
-    if (outcome !== null) return sequelOf(request, outcome, Date.now());
-    const redirected = redirect(address, request, settings, Date.now());
-    return Array.isArray(redirected)
-      ? { requests: redirected, lostRecords: 0 }
-      : this.#deliver(redirected, request);
+  #sendingQueue(): SendingQueue {
+    const { queue } = this;
+    return {
+      isEmpty: (topic) => queue.batchesOf(topic) === 0,
+      // Each stored request is removed from the disk.
+      isPartlySent: () => false,
+      next: (topic) => insist(() => queue.next(topic), this.#onQueueError),
+      settle: async (topic, sequel) => {
+        await insist(() => queue.settle(topic, sequel), this.#onQueueError);
+        // There may be room for a waiting container now.
+        this.#step();
+      },
+    };
   }
 
-  async #send(topic: string): Promise<void> {
-    const { metrics, warn } = this.#parts;
-    for (;;) {
-      const next = await this.#insist(() => this.queue.next(topic));
-      if (next === null) return;
-      const { requests, lostRecords } = await this.#deliver(next.address, next.request);
-      await this.#insist(() => this.queue.settle(topic, requests));
-      if (lostRecords > 0) {
-        metrics.countLosses('rejected', lostRecords);
-        warn(
-          'log lines were lost: the loggers rejected records for their size',
-          `${lostRecords} for ${topic}`,
-        );
-      }
-      // There may be room for a waiting container now.
-      this.#step();
-    }
-  }
-
-  async #insist<T>(call: () => T): Promise<T> {
-    for (;;) {
-      const done = this.#try(call);
-      if (done !== null) return done.result;
-      await sleep(RETRY_MS);
-    }
-  }
-
-  #try<T>(call: () => T): { result: T } | null {
+  #tidy(): void {
     try {
-      return { result: call() };
+      this.queue.tidy();
     } catch (error) {
-      this.#parts.warn('the queue in collector.hostPath cannot be used', error);
-      return null;
+      this.#onQueueError(error);
     }
   }
+
+  readonly #onQueueError = (error: unknown): void =>
+    this.#parts.warn('the queue in collector.hostPath cannot be used', error);
 }

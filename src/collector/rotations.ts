@@ -274,6 +274,7 @@ export class Rotations {
     this.#searched = state;
     const saved = this.#saved?.files[0]?.head;
     if (saved !== undefined && all.length === 0) return;
+    // Stored data: a position without `done`, such as an imported one, has passed all earlier files.
     if (saved !== undefined && this.#saved?.done === undefined) this.#done = before(saved, all).flatMap(idOf);
     for (const log of this.#logs) if (log.file !== null) log.head ??= readHead(log.file);
     const known = new Set([...this.#done, ...this.#logs.flatMap(idOf)]);

@@ -45,8 +45,6 @@ const STREAMS = [
 const HEARTBEAT_RESOURCE = encodeResource({ 'dlog.heartbeat': 'true' });
 /** main.ts prints it, so it takes the path of any line: runtime, file, queue, network and token. */
 const HEARTBEAT = /^\{"level":30,"time":\d+,"id":"collector","event":"heartbeat"/;
-/** The heartbeats and pauses of an OpenTelemetry Collector, of another release or from before a switch. */
-const COLLECTOR_NOISE = /file_log\/heartbeat:print|filter\/pause-for-rotation/;
 /** The leader prints what it stores, so collecting those lines would never end. */
 const PRINTED_RECORD =
   /^\{"level":30,"time":\d+,"id":"[^"]*",("event":"not-printed",|("topic":"[^"]*",)?("partition":\d+,)?"offset":\d+,"epoch":\d+,("base64":|"msg":"Received ))/;
@@ -118,7 +116,6 @@ export class Source implements Listener {
       return false;
     }
     if (!this.isCollected) return false;
-    if (container === 'collector') return !COLLECTOR_NOISE.test(text);
     if (container !== 'logger') return true;
     if (PRINTED_RECORD.test(text)) return false;
     // A logger writes only JSON to stdout, so anything else is a later piece of a long printed record.

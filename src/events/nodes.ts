@@ -1,6 +1,5 @@
 // Tells the central install which nodes of this remote cluster have a collector pod, so that it can report those that send nothing.
 import type { V1Pod } from '@kubernetes/client-node';
-import { messageOf } from '../errors.ts';
 import type { Change } from '../kubernetes/index.ts';
 import { REMOTE_NODES_MAX } from '../limits.ts';
 import { encodeRequests, encodeResource } from '../shipping/otlp.ts';
@@ -9,9 +8,6 @@ import type { Settings } from '../shipping/settings.ts';
 
 /** A new leader needs the list before the alert forgets the former leader's samples. */
 export const LIST_EVERY_MS = 15_000;
-/** Loggers of 0.10.0 refuse the list, and count that as an invalid request. */
-const REFUSED_WAIT_MS = 5 * 60_000;
-const REFUSED = 'unknown query parameter';
 
 /** A DaemonSet's pod that cannot be scheduled names its node only in its affinity. */
 function nodeOf({ spec }: V1Pod): string | undefined {
@@ -26,7 +22,6 @@ export class CollectedNodes {
   /** The collector pods by name, each with the latest list of pods that had it. */
   readonly #pods = new Map<string | undefined, { readonly node: string; readonly list: number }>();
   #list = 0;
-  #refusedMs = Number.NEGATIVE_INFINITY;
 
   constructor(settings: Settings, sender: Pick<Sender, 'sendOnce'>) {
     this.#settings = settings;
@@ -46,8 +41,7 @@ export class CollectedNodes {
   }
 
   /** Makes one attempt, since the next list follows soon. */
-  async send(nowMs: number): Promise<void> {
-    if (nowMs - this.#refusedMs < REFUSED_WAIT_MS) return;
+  async send(): Promise<void> {
     const { topics, clusterName } = this.#settings;
     const nodes = [...new Set(Array.from(this.#pods.values(), ({ node }) => node))]
       .sort()
@@ -59,12 +53,7 @@ export class CollectedNodes {
     });
     const [request] = encodeRequests(entries, Date.now());
     const address = { topic: topics[0].header, sender: `${clusterName}/events`, query: '?nodes=true' };
-    try {
-      if (request) await this.#sender.sendOnce(address, request);
-    } catch (error) {
-      if (!messageOf(error).includes(REFUSED)) throw error;
-      this.#refusedMs = nowMs;
-    }
+    if (request) await this.#sender.sendOnce(address, request);
   }
 
   #isCollector({ metadata }: V1Pod): boolean {

@@ -62,7 +62,7 @@ export function reportOf(known: ReturnType<typeof knownPods>, event: CoreV1Event
   const namespace = about.namespace && event.metadata.namespace;
   const isOfOwnPod = about.kind === 'Pod' && about.namespace === namespace;
   const pod = isOfOwnPod ? known.get(`${namespace}/${about.name}`)?.pod : null;
-  // The list of trouble need not guess from this warning whether the pod is stuck, as it must for those of earlier watchers.
+  // The pod's states are recorded too, so the list of trouble need not guess from this warning whether the pod is stuck.
   const hasStates = isOfOwnPod && event.type === 'Warning';
   return { namespace, pod, event, hasStates };
 }

@@ -1,5 +1,4 @@
-// Makes the record of an Event, a failed container or a pod's state. Installs with the OpenTelemetry Collector use the statements in the
-// chart's opentelemetry/_events.tpl instead, and test/shippers/event-records.test.ts checks that both store the same bytes.
+// Makes the record of an Event, a failed container or a pod's state.
 import type { CoreV1Event } from '@kubernetes/client-node';
 import { POD_STATE_LABEL } from '../contract/pod-states.ts';
 import { type Entry, encodeAttribute, encodeResource, piecesOf } from '../shipping/otlp.ts';
@@ -19,7 +18,7 @@ interface Content {
   /** Null if the report has no valid time. */
   readonly time: Time | null;
   readonly attributes: Attributes;
-  /** In alphabetical order, as Go writes a map. */
+  /** Its keys are in alphabetical order. */
   readonly line: object;
 }
 
@@ -29,7 +28,7 @@ const WORKLOAD_KINDS = ['Deployment', 'StatefulSet', 'DaemonSet', 'CronJob', 'Jo
 const DEPLOYMENT_IN_NAME = /^([^\n]+)-[4-9bcdf]{1,10}$/;
 const CRON_JOB_IN_NAME = /^([^\n]+)-(?:2[5-9]|3\d)\d{6}$/;
 const UTC_TIME = /^(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d)(?:\.(\d{1,9}))?Z$/;
-/** What the Collector writes for a missing part of a text. */
+/** Stands for a missing part of a text. */
 const MISSING = '<nil>';
 
 /** A watch gives times as text, whatever the package's types say. */
@@ -42,7 +41,7 @@ function timeOf(text: unknown): Time | null {
 const unicodeEscapeOf = (char: string): string => `\\u${char.charCodeAt(0).toString(16).padStart(4, '0')}`;
 const GO_ESCAPES: Readonly<Record<string, string>> = { '\\b': '\\u0008', '\\f': '\\u000c', '\\\\': '\\\\' };
 
-/** With the escapes of the Collector's encoder, since searches and masks see them. */
+/** With the escapes of Go's encoder. Users' searches and masks see them, so they must not change. */
 const jsonOf = (line: object): string =>
   JSON.stringify(line).replace(
     /\\[\\bf]|[<>&\u2028\u2029]/g,

@@ -3,15 +3,15 @@ import type { CoreV1Event, KubernetesObject, V1Pod } from '@kubernetes/client-no
 import type { Change } from '../kubernetes/index.ts';
 import { pause } from '../lib/backoff.ts';
 import { zstdCompressSync, zstdDecompressSync } from '../lib/zlib.ts';
-import type { Mark, OnSettled, Outlet, Parcel } from './outlet.ts';
+import type { Mark, OnSettled, Outbox, Parcel } from './outbox.ts';
 import { knownPods, notePod, reportOf } from './pods.ts';
 import { Progress } from './progress.ts';
 import type { Report } from './records.ts';
 import { PodStates } from './states.ts';
 
 /**
- * The data of the ConfigMap. Watchers up to 0.10.0 use the first three keys, and keep the others unchanged.
- * It must hold no text of a record, because its readers may lack access to the logs, and an erasure does not reach it.
+ * The data of the ConfigMap. It must hold no text of a record, because its readers may lack access to the logs, and an erasure does not
+ * reach it.
  */
 export type Saved = {
   /** The positions of the watches. */
@@ -22,7 +22,7 @@ export type Saved = {
   readonly ahead?: string;
 };
 
-/** The stored changes after the positions. They count only with these positions, which an older watcher may have moved. */
+/** The stored changes after the positions. They count only with these positions. */
 interface Ahead {
   readonly positions: readonly [events: string, pods: string];
   readonly stored: { readonly events: number[]; readonly pods: number[] };
@@ -48,15 +48,16 @@ function packed(ahead: Ahead): string {
 function unpacked({ events = '', pods = '', ahead }: Saved): Ahead | null {
   if (!ahead) return null;
   const all: Ahead = JSON.parse(zstdDecompressSync(Buffer.from(ahead, 'base64')).toString());
+  // Stored data: watchers up to 0.10.0 moved the positions, and left `ahead` unchanged.
   return all.positions[0] === events && all.positions[1] === pods ? all : null;
 }
 
 export class Watcher {
   /** True once the API has listed all pods. */
   isListed = false;
-  /** False while the watch of pods lists them or waits for the outlet: what is known of them may be stale then. */
+  /** False while the watch of pods lists them or waits for the outbox: what is known of them may be stale then. */
   isCurrent = false;
-  readonly #outlet: Outlet;
+  readonly #outbox: Outbox;
   readonly #known = knownPods();
   readonly #states = new PodStates();
   readonly #progress: { readonly events: Progress; readonly pods: Progress };
@@ -66,7 +67,7 @@ export class Watcher {
   #isStopping = false;
 
   /** A damaged part of `saved` is reported and ignored. */
-  constructor(saved: Saved, outletFor: (onSettled: OnSettled) => Outlet, onDamage: (error: unknown) => void) {
+  constructor(saved: Saved, outboxFor: (onSettled: OnSettled) => Outbox, onDamage: (error: unknown) => void) {
     const attempt = <T>(read: () => T): T | null => {
       try {
         return read();
@@ -82,7 +83,7 @@ export class Watcher {
       events: new Progress(saved.events, ahead?.stored.events),
       pods: new Progress(saved.pods, ahead?.stored.pods),
     };
-    this.#outlet = outletFor((mark) => this.#settle(mark));
+    this.#outbox = outboxFor((mark) => this.#settle(mark));
   }
 
   saved(): Saved {
@@ -109,7 +110,7 @@ export class Watcher {
       });
       this.#progress.pods.advance(position);
       if (position && list !== undefined) this.#states.endList(list, Date.now());
-      await this.#outlet.add(parcels);
+      await this.#outbox.add(parcels);
       if (!position) continue;
       this.isCurrent = true;
       // Events need their pods, so they wait for the end of the list.
@@ -122,13 +123,13 @@ export class Watcher {
     if (!this.isCurrent || this.#isStopping) return;
     const due = this.#states.takeDue(Date.now());
     this.#unsentStates += due.length;
-    await this.#outlet.add(due.map((report) => ({ mark: ['states', 0], reports: [report] })));
+    await this.#outbox.add(due.map((report) => ({ mark: ['states', 0], reports: [report] })));
   }
 
   /** Afterwards `saved` is final. */
   stop(): Promise<void> {
     this.#isStopping = true;
-    return this.#outlet.stop();
+    return this.#outbox.stop();
   }
 
   async #followEvents(watch: Watch<CoreV1Event>): Promise<void> {
@@ -152,7 +153,7 @@ export class Watcher {
       this.#parcelOf('events', event, [reportOf(this.#known, event)]),
     );
     this.#progress.events.advance(position);
-    await this.#outlet.add(parcels);
+    await this.#outbox.add(parcels);
   }
 
   /** Empty if there is nothing to report, or if this change has been reported before. */

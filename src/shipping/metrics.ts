@@ -1,5 +1,5 @@
-// The metrics of the built-in collector and of the watcher of Events. Those that the chart's alerts and dashboard have used since the
-// OpenTelemetry Collector keep its names and labels, because users have copied those rules.
+// The metrics of the built-in collector and of the watcher of Events. Most have the names and labels of the OpenTelemetry Collector's
+// metrics, because users have those in their alerts.
 import { Counter, Gauge, Registry } from 'prom-client';
 import type { Settings } from './settings.ts';
 

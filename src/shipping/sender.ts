@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import type { Agent, IncomingMessage } from 'node:http';
 import { isCertificateError, messageOf } from '../errors.ts';
+import { DISTANT_ATTEMPT_TIMEOUT_MS } from '../lib/addresses.ts';
 import { backoffMs, pause } from '../lib/backoff.ts';
 import type { RateLimitedLog } from '../lib/rate-limited-log.ts';
 import type { ShippingMetrics } from './metrics.ts';
@@ -52,7 +53,11 @@ export class Sender {
     const http = process.getBuiltinModule(endpoint.startsWith('https:') ? 'node:https' : 'node:http');
     const { Agent, request } = http as typeof import('node:https');
     this.#http = { request };
-    this.#agent = new Agent({ keepAlive: true, proxyEnv: { HTTP_PROXY: proxy, HTTPS_PROXY: proxy } });
+    this.#agent = new Agent({
+      keepAlive: true,
+      autoSelectFamilyAttemptTimeout: DISTANT_ATTEMPT_TIMEOUT_MS,
+      proxyEnv: { HTTP_PROXY: proxy, HTTPS_PROXY: proxy },
+    });
   }
 
   /** Whether the loggers have refused this topic's requests for so long that they are not merely slow. */

@@ -82,3 +82,7 @@ export const topicOf = ({ topics }: Pick<Settings, 'topics'>, namespace: string)
   topics.find(
     ({ included, excluded }) => matchesAny(included, namespace) && !matchesAny(excluded, namespace),
   );
+
+/** Takes the header Dlog-Topic. A queued request keeps its topic when the settings change. */
+export const isConfigured = ({ topics }: Pick<Settings, 'topics'>, topic: string): boolean =>
+  topics.some(({ header }) => header === topic);

@@ -59,7 +59,7 @@ describe('the image', () => {
       .match(/(?<=for program in ).*(?=; do)/g)
       .join(' ')
       .split(' ');
-    assert.deepEqual(programs, ['logger', 'producer', 'secrets', 'relay', 'cli', 'collector', 'events']);
+    assert.deepEqual(programs, ['logger', 'producer', 'secrets', 'cli', 'collector', 'events']);
   });
 
   it('gets all files that it copies through .dockerignore', async () => {

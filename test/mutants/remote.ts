@@ -1,4 +1,4 @@
-// Faults that mix up remote clusters, let one harm another, or make their collectors discard lines.
+// Faults that mix up remote clusters, or let one harm another.
 import { mutantsOf, unit } from './faults.ts';
 
 const ACCESS = 'src/logger/access.ts';
@@ -9,13 +9,11 @@ const RBAC = 'src/security/rbac.ts';
 const ROUTES = 'src/api/ingest/routes.ts';
 const RESOURCE = 'src/api/ingest/otlp/remote.ts';
 const ROUTING = 'src/service/routing.ts';
-const RELAY = 'src/relay/relay.ts';
 const DISTANT = 'src/lib/distant-servers.ts';
 
 const api = unit('api/request/remote-clusters');
 const files = unit('security/remote-tokens');
 const routing = unit('service/routing');
-const relay = unit('relay/relay');
 const order = unit('lib/distant-servers');
 const logger = { tests: ['test/integration/security/remote-clusters.test.ts'] };
 const distant = { tests: ['test/integration/lib/distant-servers.test.ts'] };
@@ -132,31 +130,6 @@ export const REMOTE_MUTANTS = mutantsOf({
     'crowding.length > 0 ? crowding : empty',
     'empty',
     routing,
-  ],
-  'relay: a refusal of the token is passed on': [RELAY, ' && !CURABLE_STATUSES.includes(status)', '', relay],
-  'relay: any content type is a logger': [RELAY, "headers['content-type'] === PROTOBUF && ", '', relay],
-  'relay: any error in protobuf is a logger': [RELAY, "headers['dlog-error'] !== undefined", 'true', relay],
-  'relay: all header fields are passed on': [RELAY, 'PASSED_FIELDS.test(name)', 'true', relay],
-  'relay: the encoding of a body is lost': [RELAY, 'content-encoding|', '', relay],
-  'relay: Retry-After is lost': [RELAY, "response.headers['retry-after']", 'undefined', relay],
-  'relay: a request has no size limit': [RELAY, 'incoming, BODY_MAX_BYTES', 'incoming, Infinity', relay],
-  'relay: a response has no size limit': [RELAY, 'response, ANSWER_MAX_BYTES', 'response, Infinity', relay],
-  'relay: a long message breaks its encoding': [RELAY, '.slice(0, MESSAGE_MAX_BYTES)', '', relay],
-  'relay: a message keeps control characters': [RELAY, ".replace(/[^ -~]/g, '?')", '', relay],
-  'relay: a request outlives its collector': [RELAY, 'reply.writableEnded || left.abort()', '0', relay],
-  "relay: a proxy's response keeps its connection": [RELAY, '  outgoing.destroy();\n', '', relay],
-  'relay: the timeout ends with the head of the response': [
-    RELAY,
-    "outgoing.once('close'",
-    "outgoing.once('response'",
-    relay,
-  ],
-  'relay: the authorities are ignored': [RELAY, 'signal, ...trust', 'signal', relay],
-  'relay: a bad certificate looks like a network problem': [
-    RELAY,
-    'isCertificateError((error',
-    'false && isCertificateError((error',
-    relay,
   ],
   'distant: programs keep the order of addresses': [
     'src/lib/program.ts',

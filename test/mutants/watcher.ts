@@ -2,6 +2,7 @@
 import { mutantsOf, unit } from './faults.ts';
 
 const STATES = 'src/events/states.ts';
+const LOOP = 'src/shipping/sending-loop.ts';
 const PROGRESS = 'src/events/progress.ts';
 const watcher = unit('events/watcher');
 const states = unit('events/states');
@@ -23,8 +24,15 @@ export const WATCHER_MUTANTS = mutantsOf({
     watcher,
   ],
   'watcher: a stop does not wait for the last response': [
-    'src/events/outbox.ts',
+    LOOP,
     'await Promise.race([sent, late]);',
+    '',
+    watcher,
+  ],
+  'watcher: a stop begins another batch': [LOOP, 'this.#isClosing = true;', '', watcher],
+  'watcher: a stop leaves a batch partly sent': [
+    'src/events/outbox.ts',
+    'batch.isPartlySent = true;',
     '',
     watcher,
   ],

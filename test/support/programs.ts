@@ -1,9 +1,7 @@
 import { fileURLToPath } from 'node:url';
 
 /** The main file of a program: its source, or its bundle if PROGRAMS names a build, as `npm test` does. */
-export function programFile(
-  name: 'logger' | 'producer' | 'cli' | 'stack' | 'collector' | 'events' | 'relay',
-): string {
+export function programFile(name: 'logger' | 'producer' | 'cli' | 'stack' | 'collector' | 'events'): string {
   const { PROGRAMS } = process.env;
   return PROGRAMS
     ? `${PROGRAMS}/${name}/main.js`

@@ -1,4 +1,4 @@
-// Looks up keys in a file of bbolt, in which the OpenTelemetry Collector keeps its state (go.etcd.io/bbolt 1.5, internal/common).
+// Stored data: the OpenTelemetry Collector keeps its state in files of bbolt, in which this looks up keys (go.etcd.io/bbolt 1.5, internal/common).
 // The file is a B+tree of pages. Only its two meta pages have checksums, so each offset is checked before it is used.
 
 /** Gives fewer bytes only at the end of the file. The bytes must stay valid. */

@@ -1,6 +1,10 @@
-// Takes over from the OpenTelemetry Collector on this node: its queued lines go into our queue, and its positions become ours. Each step
-// is saved together with what it has imported, so an interrupted import goes on where it stopped. The Collector's files stay as they are,
-// for a rollback. If they have changed at a later start, the Collector has run again, and the import is repeated.
+// Stored data: the charts up to 0.11.0 could run the OpenTelemetry Collector, whose state may still be on this node. Its queued lines go
+// into our queue, and its positions become ours. Each step is saved together with what it has imported, so an interrupted import goes on
+// where it stopped. The Collector's files stay as they are, for a rollback. If they have changed at a later start, the Collector has run
+// again, and the import is repeated.
+//
+// The Collector read the first 1,000 lines of each container with a second receiver too. The positions come from the receiver of all
+// lines, and the queue has the copies of both, so those lines may be repeated.
 import { closeSync, openSync, readdirSync, readSync, statSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
@@ -10,6 +14,7 @@ import { messageOf } from '../../errors.ts';
 import {
   type Entry,
   encodeRequests,
+  keyOf,
   piecesOf,
   type Request,
   resourceAttributesOf,
@@ -19,7 +24,6 @@ import type { Files } from '../files.ts';
 import type { Positions, Queue } from '../queue.ts';
 import { addressOf, type Policy } from '../source.ts';
 import { Bolt } from './bolt.ts';
-import { type Copies, copiesOf } from './copies.ts';
 import { positionAfter } from './positions.ts';
 import { type KnownFile, knownFilesIn, type QueuedRequest, type RequestId, requestsIn } from './state.ts';
 
@@ -32,11 +36,12 @@ export interface ImportParts extends Pick<Policy, 'settings' | 'nodeName' | 'mas
 const MiB = 1024 * 1024;
 const BATCH_BYTES = MiB;
 const CROWDED_BYTES = 100 * MiB;
+/** The Collector marked the lines that both of its receivers read. If the marks were stored, a search for `first` would find those lines. */
+const MARKS = ['dlog.reader', 'dlog.shared_time'];
 
 /** The files of a topic's components. A receiver leaves the underscore out of its type (0.165, pkg/stanza/adapter/storage.go). */
 const fileNamesOf = ({ name }: TopicSettings) => ({
-  all: `receiver_filelog_${name}`,
-  first: `receiver_filelog_${name}~003Afirst-lines`,
+  receiver: `receiver_filelog_${name}`,
   exporter: `exporter_otlp_http_${name}_logs`,
 });
 
@@ -76,8 +81,7 @@ async function importTopic(parts: ImportParts, directory: string, topic: TopicSe
   const names = fileNamesOf(topic);
   const address = addressOf(topic, parts);
   // The positions are read before the queue and saved after it, so they pass no line that is not imported.
-  const all = knownFilesOf(join(directory, names.all));
-  const first = knownFilesOf(join(directory, names.first));
+  const known = knownFilesOf(join(directory, names.receiver));
   let records = 0;
   for (const { id, entries } of batchesIn(
     join(directory, names.exporter),
@@ -88,15 +92,9 @@ async function importTopic(parts: ImportParts, directory: string, topic: TopicSe
     queue.add(address, encoded, {}, { ...queue.imported, requests });
     for (const { count } of encoded) records += count;
   }
-  if (all instanceof Unreadable) throw all;
-  const positions = positionsOf(all, parts);
-  const copies: Record<string, Copies> = { ...queue.imported.copies };
-  // Without the positions of `first`, up to 1,000 lines of a new container are repeated.
-  for (const [key, known] of first instanceof Unreadable ? [] : first) {
-    const found = copiesOf(known, all.get(key) ?? [], Date.now());
-    if (found !== undefined) copies[key] = found;
-  }
-  queue.add(address, [], positions, { ...queue.imported, copies });
+  if (known instanceof Unreadable) throw known;
+  const positions = positionsOf(known, parts);
+  queue.add(address, [], positions);
   log.info(
     { topic: topic.name, records, containers: Object.keys(positions).length },
     "imported the OpenTelemetry Collector's queue and positions",
@@ -182,7 +180,10 @@ function filtered(entries: readonly Entry[], { settings, mask, isExcluded }: Imp
   const wanted = new Set([...new Set(entries.map(({ resource }) => resource))].filter(isWanted));
   return entries
     .filter(({ resource, text }) => wanted.has(resource) && !isExcluded(text))
-    .flatMap((entry) => piecesOf(mask(entry.text)).map((text) => ({ ...entry, text })));
+    .flatMap((entry) => {
+      const attributes = entry.attributes.filter((attribute) => !MARKS.includes(keyOf(attribute)));
+      return piecesOf(mask(entry.text)).map((text) => ({ ...entry, attributes, text }));
+    });
 }
 
 function positionsOf(

@@ -1,4 +1,4 @@
-// Converts how far the OpenTelemetry Collector has read the files of one container into a position of this collector.
+// Stored data: converts how far the OpenTelemetry Collector has read the files of one container into a position of this collector.
 import type { Position } from '../container.ts';
 import type { Files, OpenFile } from '../files.ts';
 import { LINE_FEED } from '../format.ts';

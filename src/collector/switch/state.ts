@@ -1,5 +1,5 @@
-// What the OpenTelemetry Collector 0.165 stores: a receiver's positions (pkg/stanza/fileconsumer/internal/checkpoint) and an exporter's
-// queue (exporterhelper/internal/queue). Everything here throws if the state is damaged or has another format.
+// Stored data: the OpenTelemetry Collector 0.165 stores a receiver's positions (pkg/stanza/fileconsumer/internal/checkpoint) and an
+// exporter's queue (exporterhelper/internal/queue). Everything here throws if the state is damaged or has another format.
 import { crc32 } from 'node:zlib';
 import protobuf from 'protobufjs/minimal.js';
 import { decodeEntries, type Entry, fieldsOf, isPlainText, tag } from '../../shipping/otlp.ts';
@@ -11,7 +11,6 @@ const KNOWN_FILES = { key: 'file_input.knownFiles', file: tag(1) };
 const FILE = {
   fingerprint: tag(1),
   offset: tag(2, VARINT),
-  lines: tag(3, VARINT),
   attributes: tag(4),
   type: tag(8),
 };
@@ -19,7 +18,7 @@ const QUEUE = { key: 'qmv0', readIndex: tag(3, FIXED64), writeIndex: tag(4, FIXE
 /** A queued request begins with the version of its format. */
 const REQUEST = { start: Buffer.from([0x0d, 1, 0, 0, 0]), logs: tag(3) };
 
-/** How far a reader has read one log file. */
+/** How far a receiver has read one log file. */
 export interface KnownFile {
   /** The path of its container's log below the logs' directory. */
   readonly key: string;
@@ -27,7 +26,6 @@ export interface KnownFile {
   readonly firstBytes: Buffer;
   /** Infinity for a compressed file that has been read, since that is read only as a whole. */
   readonly offset: number;
-  readonly lines: number;
 }
 
 const bufferOf = (bytes: Uint8Array = new Uint8Array()): Buffer =>
@@ -62,7 +60,6 @@ export function knownFilesIn(receiver: Bolt): KnownFile[] {
         .replace(/\.\d{8}-\d{6}(\.gz)?$/, ''),
       firstBytes: bufferOf(fieldsOf(fieldsOf(file, FILE.fingerprint)[0], tag(1))[0]),
       offset: isCompressed && offset > 0 ? Infinity : offset,
-      lines: numberIn(file, FILE.lines),
     };
   });
 }

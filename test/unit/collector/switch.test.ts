@@ -21,7 +21,7 @@ import { type Store, storeIn } from '../../../src/collector/store.ts';
 import { importState } from '../../../src/collector/switch/import.ts';
 import { positionAfter } from '../../../src/collector/switch/positions.ts';
 import { createMask } from '../../../src/shipping/mask.ts';
-import { entriesOf } from '../../../src/shipping/otlp.ts';
+import { entriesOf, keyOf } from '../../../src/shipping/otlp.ts';
 import { checkDamagedState, stateDamages } from '../../fuzz/targets/collector-state.ts';
 import { SEED } from '../../support/random.ts';
 import { numbered, PodFiles, recordedNode } from '../../support/switching.ts';
@@ -31,8 +31,6 @@ const EXPORTER = 'state/node-1/exporter_otlp_http_pods_logs';
 const RECEIVER = 'state/node-1/receiver_filelog_pods';
 const SECRET = 'gone password';
 const TOPIC = { name: 'pods', header: 'pods', included: ['*'], excluded: [], flushMs: 200 };
-
-const isOf = (reader: string, { attributes }): boolean => Buffer.concat(attributes).includes(reader);
 
 function nodeOf(t, changes = {}) {
   const directory = mkdtempSync(join(tmpdir(), 'switch-'));
@@ -81,18 +79,24 @@ function nodeOf(t, changes = {}) {
       }
       queue.tidy();
     },
-    /** The sent lines that begin with a word: those of one reader, or else all but the copies of `first`. */
-    lines: (word: string, reader?: string): string[] =>
+    sent,
+    /** The sent lines that begin with a word. */
+    lines: (word: string): string[] =>
       sent
-        .filter((entry) => (reader ? isOf(reader, entry) : !isOf('first', entry)))
         .map(({ text }) => text.replace(/ x+ /, ' '))
         .filter((text) => text.startsWith(word) && (word === SECRET || !text.startsWith(SECRET))),
   };
 }
 
+/** The lines that the recorded queue has twice, because both of the Collector's receivers had read them. */
+const COPIES = { web: 0, young: 20, dns: 10, gone: 999, new: 0 };
+
 /** The Collector has changed the order of its queue when it was restarted. */
 const assertLines = (node, word: string, count: number) =>
-  assert.deepEqual(node.lines(word).sort(), numbered(word, 0, count).sort());
+  assert.deepEqual(
+    node.lines(word).sort(),
+    [...numbered(word, 0, count), ...numbered(word, 0, COPIES[word])].sort(),
+  );
 
 test('the queued lines are sent once, the files are read from their positions, and the state stays in place', async (t) => {
   const node = nodeOf(t);
@@ -109,14 +113,20 @@ test('the queued lines are sent once, the files are read from their positions, a
   assert.ok(readFileSync(node.pathOf(EXPORTER)).equals(RECORDED.get(EXPORTER)));
 });
 
-test('the lines that only the reader `first` has sent are sent again as those of `all`, also after a restart', async (t) => {
+test('the lines that only the second receiver has queued are read again, and its marks are not sent', async (t) => {
   const node = nodeOf(t);
   await node.run({ turns: 0 });
-  node.files.write('shop_web', ['web 30']);
   await node.run();
-  assert.deepEqual(node.lines('young', 'first').sort(), numbered('young', 0, 20).sort());
-  assert.deepEqual(node.lines('young', 'all'), numbered('young', 0, 20));
-  assert.ok(node.lines('web').includes('web 30') && !node.lines('web', 'all').includes('web 30'));
+  assertLines(node, 'young', 20);
+  const keys = new Set(node.sent.map(({ attributes }) => attributes.map(keyOf).join()));
+  assert.deepEqual([...keys], ['log.iostream']);
+});
+
+test('the lines that only the second receiver has queued are sent if their pod is gone', async (t) => {
+  const node = nodeOf(t);
+  node.files.delete('shop_young');
+  await node.run();
+  assert.deepEqual(new Set(node.lines('young')), new Set(numbered('young', 0, 20)));
 });
 
 test('an import that is interrupted at any write repeats and loses nothing', async (t) => {
@@ -150,7 +160,7 @@ test('the present masks and filters apply to the queued lines', async (t) => {
   await node.run();
   assert.deepEqual(
     [node.lines(SECRET), node.lines('dns'), node.lines('web 13')],
-    [['gone password=***'], [], []],
+    [['gone password=***', 'gone password=***'], [], []],
   );
   const other = nodeOf(t, { excludeContainers: ['app'] });
   await other.run();
@@ -239,7 +249,6 @@ test('each file of a container continues at its own offset, if that is the start
       key: '',
       firstBytes,
       offset: offsets[at],
-      lines: 0,
     }));
     const { files } = positionAfter(new NodeFiles(), live, known, undefined);
     return files.map(({ from, marks }) => [from, marks[0]]);
@@ -265,7 +274,7 @@ test('the files that Docker has rotated before the known one are not read again'
     writeFileSync(target + suffix, lineOf(`in ${suffix}`).toString().repeat(2));
   symlinkSync(target, node.pathOf('0.log'));
   const firstBytes = lineOf('in .1');
-  const known = [{ key: '', firstBytes, offset: firstBytes.length, lines: 1 }];
+  const known = [{ key: '', firstBytes, offset: firstBytes.length }];
   const { files } = positionAfter(new NodeFiles(), node.pathOf('0.log'), known, undefined);
   assert.deepEqual(
     files.map(({ from }) => from),

@@ -63,8 +63,8 @@ function start(
 ) {
   const damage = [];
   const parts = { settings, mask: (text) => text, sender: loggers, metrics: null, warn: assert.fail };
-  const outletFor = (onSettled) => new Outbox({ ...parts, onSettled, stopWait } as never);
-  const watcher = new Watcher(saved, outletFor, (error) => damage.push(error));
+  const outboxFor = (onSettled) => new Outbox({ ...parts, onSettled, stopWait } as never);
+  const watcher = new Watcher(saved, outboxFor, (error) => damage.push(error));
   const watches = new EventEmitter();
   void watcher.follow(on(watches, 'pods') as never, events ?? on(watches, 'events'));
   watches.emit('pods', [], saved.pods ?? '1', 1);
@@ -114,7 +114,11 @@ describe('the watcher', { concurrency: true }, () => {
       }
       loggers.faults = { money: fault };
       const saved = await run({ events: '10', pods: '1' }, 2);
-      assert.partialDeepStrictEqual(saved, { events: '10', pods: '1' }, 'an older watcher loses nothing');
+      assert.partialDeepStrictEqual(
+        saved,
+        { events: '10', pods: '1' },
+        'no position passes an unsent change',
+      );
       const repeated = loggers.reasons.filter((reason) => !['E12', 'E14'].includes(reason));
       assert.equal(repeated.length > 0, fault === 'unanswered');
       loggers.faults = {};
@@ -150,6 +154,21 @@ describe('the watcher', { concurrency: true }, () => {
     loggers.respond();
     assert.deepEqual(await stopping, { events: '11', pods: '1', states: '[]' });
     assert.deepEqual(loggers.reasons, ['E11']);
+  });
+
+  test('a stop finishes a batch of several requests, since the next watcher would repeat all of it', async () => {
+    const loggers = new FakeLoggers();
+    loggers.faults = { pods: 'unanswered' };
+    const first = start(loggers, { events: '10' }, null, { sendingMs: 0, responseMs: 60_000 });
+    const large = [200_000, 800_000].map((length) => ({ message: 'x'.repeat(length) }));
+    first.watches.emit('events', [eventAt(11, 'shop', large[0]), eventAt(12, 'shop', large[1])], '12');
+    await loggers.has(1);
+    const stopping = first.stop();
+    await sleep(50);
+    assert.deepEqual(loggers.reasons, ['E11']);
+    loggers.respond();
+    assert.equal((await stopping).events, '12');
+    assert.deepEqual(loggers.reasons, ['E11', 'E12']);
   });
 
   test('damaged parts of the ConfigMap are reported, and the positions still count', async () => {

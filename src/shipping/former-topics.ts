@@ -1,8 +1,8 @@
 // Finds the current topics for a queued request whose topic is no longer configured, and which the loggers refuse. That happens when a
 // wrong collector.topic or collector.clusterName is corrected, and the read positions have already passed the request's lines.
-import { encodeRequests, entriesOf, type Request, resourceAttributesOf } from '../shipping/otlp.ts';
-import type { Address } from '../shipping/sender.ts';
-import { type Settings, topicOf } from '../shipping/settings.ts';
+import { encodeRequests, entriesOf, type Request, resourceAttributesOf } from './otlp.ts';
+import type { Address } from './sender.ts';
+import { type Settings, topicOf } from './settings.ts';
 
 /** Either the address to which the request goes unchanged, or the requests that replace it, which each have one topic. */
 export function redirect(

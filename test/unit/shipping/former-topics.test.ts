@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { redirect } from '../../../src/collector/former-topics.ts';
+import { redirect } from '../../../src/shipping/former-topics.ts';
 import { encodeRequests, encodeResource, entriesOf } from '../../../src/shipping/otlp.ts';
 import { topic } from '../../simulation/collector/node.ts';
 

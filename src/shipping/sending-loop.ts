@@ -1,0 +1,114 @@
+// Sends a queue to the loggers, one request at a time for each topic, so that a refused topic delays no other. The queue of pod logs is on
+// the node's disk, and that of Events is in memory.
+import { pause } from '../lib/backoff.ts';
+import { redirect } from './former-topics.ts';
+import type { ShippingMetrics } from './metrics.ts';
+import type { Request } from './otlp.ts';
+import { type Sequel, sequelOf } from './rejections.ts';
+import type { Address, Sender } from './sender.ts';
+import { isConfigured, type Settings } from './settings.ts';
+
+export interface Queued {
+  readonly address: Address;
+  readonly request: Request;
+}
+
+/** Each method takes the header Dlog-Topic. */
+export interface SendingQueue {
+  isEmpty(topic: string): boolean;
+  /** True if a restart would repeat stored records unless the next request is stored too. */
+  isPartlySent(topic: string): boolean;
+  /** The oldest request. Null if the queue had only damaged ones. */
+  next(topic: string): Promise<Queued | null>;
+  /** Replaces the oldest request by `sequel`, which is usually empty. */
+  settle(topic: string, sequel: readonly Request[]): Promise<void>;
+}
+
+export interface SendingParts {
+  readonly settings: Pick<Settings, 'topics'>;
+  readonly sender: Pick<Sender, 'send' | 'sendUnlessRefused'>;
+  readonly metrics: Pick<ShippingMetrics, 'countLosses'>;
+  readonly warn: (text: string, cause: unknown) => void;
+}
+
+/** Both times count from the start of the stop. */
+export interface StopWait {
+  /** After this, only a partly sent topic begins another request. */
+  readonly sendingMs: number;
+  /** After this, the requests that have no response are abandoned. */
+  readonly responseMs: number;
+}
+
+export class SendingLoop {
+  readonly #queue: SendingQueue;
+  readonly #subject: string;
+  readonly #parts: SendingParts;
+  /** By topic. */
+  readonly #sending = new Map<string, Promise<void>>();
+  readonly #stopped = new AbortController();
+  #isClosing = false;
+
+  /** `subject` names the records in warnings. */
+  constructor(queue: SendingQueue, subject: 'log lines' | 'Events', parts: SendingParts) {
+    this.#queue = queue;
+    this.#subject = subject;
+    this.#parts = parts;
+  }
+
+  /** Sends the topic's requests until its queue is empty. Call it whenever the queue has grown. */
+  start(topic: string): void {
+    if (this.#sending.has(topic) || !this.#maySend(topic)) return;
+    const sending = this.#sendAll(topic).catch((error: unknown) => {
+      if (!this.#stopped.signal.aborted) throw error;
+    });
+    this.#sending.set(topic, sending);
+  }
+
+  /** Waits a limited time for the started topics. */
+  async stop({ sendingMs, responseMs }: StopWait): Promise<void> {
+    const sent = Promise.all(this.#sending.values());
+    const late = pause(responseMs, this.#stopped.signal);
+    await Promise.race([sent, pause(sendingMs, this.#stopped.signal)]);
+    this.#isClosing = true;
+    await Promise.race([sent, late]);
+    this.#stopped.abort();
+  }
+
+  #maySend(topic: string): boolean {
+    return this.#isClosing ? this.#queue.isPartlySent(topic) : !this.#queue.isEmpty(topic);
+  }
+
+  async #sendAll(topic: string): Promise<void> {
+    // No await may separate the last check from the deletion: a `start` between them would be lost.
+    do await this.#sendNext(topic);
+    while (this.#maySend(topic));
+    this.#sending.delete(topic);
+  }
+
+  async #sendNext(topic: string): Promise<void> {
+    const { metrics, warn } = this.#parts;
+    const next = await this.#queue.next(topic);
+    if (next === null) return;
+    const { requests, lostRecords } = await this.#deliver(next.address, next.request);
+    await this.#queue.settle(topic, requests);
+    if (lostRecords === 0) return;
+    metrics.countLosses('rejected', lostRecords);
+    warn(
+      `${this.#subject} were lost: the loggers rejected records for their size`,
+      `${lostRecords} for ${topic}`,
+    );
+  }
+
+  async #deliver(address: Address, request: Request): Promise<Sequel> {
+    const { sender, settings } = this.#parts;
+    const { signal } = this.#stopped;
+    const outcome = isConfigured(settings, address.topic)
+      ? await sender.send(address, request, signal)
+      : await sender.sendUnlessRefused(address, request, signal);
+    if (outcome !== null) return sequelOf(request, outcome, Date.now());
+    const redirected = redirect(address, request, settings, Date.now());
+    return Array.isArray(redirected)
+      ? { requests: redirected, lostRecords: 0 }
+      : this.#deliver(redirected, request);
+  }
+}
