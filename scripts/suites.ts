@@ -108,7 +108,7 @@ export const SUITES: Readonly<Record<string, Suite>> = {
   rest: {
     whole: {
       about:
-        'the chart, compatibility with all releases and their data, damaged input, and the slow unit tests',
+        'the chart, compatibility with the last release and with the data of all releases, damaged input, and the slow unit tests',
       tier: 'landing',
       lane: 'first',
       flags: ['--without=simulation', '--without=integration'],
@@ -205,14 +205,14 @@ export const SUITES: Readonly<Record<string, Suite>> = {
   },
   shippers: {
     whole: {
-      about: 'the built-in collector, its masks and Events, and the recipes for other shippers',
+      about:
+        'the built-in collector, its masks and Events, the switch to it, and the recipes for other shippers',
       tier: 'release',
       lane: 'local',
-      minutes: 5,
+      minutes: 7,
       tools: ['Alertmanager', 'Go', 'HAProxy', 'pip', 'syslog-ng'],
     },
     files: 'test/shippers/*.test.ts',
-    without: ['test/shippers/switch.test.ts'],
     concurrency: 1,
     bundled: true,
     short: {
@@ -221,21 +221,6 @@ export const SUITES: Readonly<Record<string, Suite>> = {
       tools: [],
       files: 'test/shippers/{mask,order}.test.ts',
     },
-  },
-  opentelemetry: {
-    whole: {
-      about:
-        'the same tests of the collector with the OpenTelemetry Collector, which takes minutes to compile, and the switch from it',
-      tier: 'release',
-      lane: 'local',
-      minutes: 7,
-      tools: ['Alertmanager', 'Go', 'HAProxy'],
-    },
-    files: 'test/shippers/*.test.ts',
-    without: ['test/shippers/{libraries,loki,syslog-ng}.test.ts'],
-    environment: { COLLECTOR: 'opentelemetry' },
-    concurrency: 1,
-    bundled: true,
   },
   monitoring: {
     whole: {
@@ -325,10 +310,10 @@ export const SUITES: Readonly<Record<string, Suite>> = {
     timeoutMs: 30 * MINUTE_MS,
     bundled: true,
     short: {
-      about: 'the README install, a failover, access, and the upgrade from the last release',
-      minutes: 5,
+      about: 'the README install, a failover, access, and the upgrade from the last release with a rollback',
+      minutes: 8,
       tools: ['Kubernetes', 'Go'],
-      files: 'test/e2e/readme.test.ts',
+      files: 'test/e2e/{readme,upgrade}.test.ts',
     },
   },
   skaffold: {

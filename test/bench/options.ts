@@ -17,7 +17,7 @@ const USAGE = `usage: npm run bench -- WORK [--json] [flags]
   capacity    [--megabytes N] [--logs FOLDER] [--seconds N]  cores at 10 and 100 GB of them a day, and the most for one logger
   ingest      [--megabytes N] [--logs FOLDER]                their CPU time in small and large requests, beside VictoriaLogs
   history     [--megabytes N] [--logs FOLDER]                a month in a bucket, searched from a new volume
-  volume      [--mebibytes N] [--logs FOLDER]                three full volumes beside 0.7.0: searches, an upgrade, a wiped logger; needs 20 GB
+  volume      [--mebibytes N] [--logs FOLDER]                three full volumes beside the last release: searches, an upgrade, a wiped logger; needs 20 GB
   neighbours  [--logs FOLDER]                                a short search and the indexer beside costly scans
   writes      [--logs FOLDER]                                a full log's writes, by flush interval and size of the volume
   scans       [--megabytes N] [--logs FOLDER]                queries that must read the log lines, compared with VictoriaLogs
@@ -27,7 +27,7 @@ const USAGE = `usage: npm run bench -- WORK [--json] [flags]
   silent      [--megabytes N] [--topics N] [--seconds N] [--runs N] [--memory MIB]   1,000 living namespaces and N silent ones, against 40,
                                                              beside consumers, backups and searches; needs Java and Python
   trouble     [--megabytes N] [--logs FOLDER]                the list of workloads in trouble, with N MB in two hours and with a tenth
-  collector   [--megabytes N] [--seconds N] [--logs DIR]     both collectors' cost, and their fairness in a flood; builds for minutes, once
+  collector   [--megabytes N] [--seconds N] [--logs DIR]     the collector's cost, and its fairness in a flood; builds for minutes, once
   export      [--megabytes N] [--logs FOLDER]                their export from a bucket to Parquet, by one worker and by two
   arrival     [--megabytes N] [--only pino,pods]             the disk that lines take if they arrive in small pieces
   packing     [--mebibytes N]                                bytes written twice when a tenth of the log is kept
@@ -42,11 +42,11 @@ const USAGE = `usage: npm run bench -- WORK [--json] [flags]
   overload    [--size BYTES] [--seconds N] [--pending N]     twice what can be taken
   worst-case  [--only NAME,…] [--bucket]  loop stalls and memory for the costliest request of each route and API
   machine                                                    the processor, and the time of an fsync
-  compare     [--runs N] [--only NAME,…]  in turn with a release (client-1024, client-100, ndjson, overload, idle, ready),
+  compare     [--runs N] [--only NAME,…]  in turn with the last release (client-1024, client-100, ndjson, overload, idle, ready),
                                           with NATS (nats-latency, nats-throughput), or without groups (groups)
 
   figures     [--only SECTION,…] [--write]   the tables of the manual, one after another
-  details     [--only SECTION,…]             further figures, and comparisons with the releases
+  details     [--only SECTION,…]             further figures, and comparisons with the last release
   scale       [--only SECTION,…]             the cost at ten times the records, topics, partitions, groups and readers
 
 Without a work, it measures throughput, latency and failover in about a minute.
@@ -54,8 +54,8 @@ The first seconds of each work are not counted: 3, or --warmup.
 --json prints one object a run; --write puts each table into the page as soon as it is measured.
 --logs makes the pods replay the *.log files of a folder, in place of generated text.
 --peer measures another product in place of the loggers. It is downloaded on first use.
---release f669eaa|f2165e4|052873f1|d274a71d|1925b556|5fe409c4|d237e23e|42ef1807|ad96d2f7|ba114533 measures that release's loggers, except in failover, and in throughput also its client.
-BASELINE=…/checkout makes compare use another built checkout in place of the releases.
+--release last measures the last release's loggers, except in failover, and in throughput also its client.
+BASELINE=…/checkout makes compare use another built checkout in place of the last release.
 BENCH_LOGGER=…/dist/logger/main.js measures the loggers of another build, and BENCH_COLLECTOR=…/otelcol another Collector.
 figures, details, scale and compare pass other flags on to their works: --seconds 1 gives a quick trial.
 `;

@@ -1,4 +1,4 @@
-// What only the built-in collector does, as a real process with the chart's configuration, real files and real loggers.
+// The built-in collector as a real process with the chart's configuration, real files and real loggers.
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { appendFile, mkdir, readFile, rename, rm, symlink, writeFile } from 'node:fs/promises';
@@ -8,7 +8,7 @@ import { dirname, join } from 'node:path';
 import { describe, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { gzipSync } from 'node:zlib';
-import { localPod, ONLY_BUILTIN } from '../support/collector-pod.ts';
+import { localPod } from '../support/collector-pod.ts';
 import { sharedConsul } from '../support/consul.ts';
 import { eventually } from '../support/eventually.ts';
 import { KubeObjects, pod } from '../support/kube-objects.ts';
@@ -30,7 +30,7 @@ async function setUp(t, { values = {}, count = 1, environment = {} } = {}) {
     count,
     environment: { DLOG_TOPICS: 'pods', ...environment },
   });
-  const objects = await render({ values: { collector: { enabled: true, builtin: true, ...values } } });
+  const objects = await render({ values: { collector: { enabled: true, ...values } } });
   const collectors = [];
   t.after(() => Promise.all(collectors.map((one) => one.stop('SIGKILL'))));
   const directory = await directoryOf(t);
@@ -107,7 +107,7 @@ async function serve(t, server): Promise<string> {
   return `http://127.0.0.1:${server.address().port}`;
 }
 
-describe('the built-in collector', ONLY_BUILTIN, () => {
+describe('the built-in collector', () => {
   test('stores each line once and in order through kills, rotations and failovers', async (t) => {
     const node = await setUp(t, { values: { multiline: true, flushInterval: '200ms' }, count: 3 });
     const { loggers } = node;

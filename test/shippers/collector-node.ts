@@ -1,7 +1,7 @@
-// A node for the collectors' tests: a real collector with the chart's configuration, its log files, and one logger.
+// A node for the collector's tests: a real collector with the chart's configuration, its log files, and one logger.
 import { appendFile, mkdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { IS_BUILTIN, localPod } from '../support/collector-pod.ts';
+import { localPod } from '../support/collector-pod.ts';
 import { eventually } from '../support/eventually.ts';
 import { Loggers } from '../support/loggers.ts';
 import { render } from '../support/tools.ts';
@@ -31,26 +31,13 @@ export const timeAt = (ms: number): string => new Date(Date.parse(TIME) + ms).to
 export const linesOf = (records: string[]): string[] => records.flatMap((record) => record.split('\n'));
 export const textOf = ({ value }): string => JSON.parse(value).message ?? '';
 
-/** For the OpenTelemetry Collector, which would split traces on a busy machine. */
-export const withLongTimers = (config: string): string =>
-  config.replaceAll(/(?<=force_flush_period: )\d+(?=m?s)/g, (period) => String(4 * Number(period)));
-
-/** The OpenTelemetry Collector's second reader sends a container's first 1,000 lines again. */
-export const withCopies = (records: number, copies: number): number => records + (IS_BUILTIN ? 0 : copies);
-
 /** One logger, and the chart's collector for it, without Kubernetes. */
-export async function setUp(
-  t,
-  consulUrls: readonly string[],
-  values = {},
-  more = {},
-  setTimers = withLongTimers,
-) {
+export async function setUp(t, consulUrls: readonly string[], values = {}, more = {}) {
   const environment = { DLOG_TOPICS: 'pods', DLOG_PRINT_RECORDS: 'true', DLOG_PRINT_RATE: '5', ...more };
   const loggers = await Loggers.start(t, { consulUrls, count: 1, environment });
   const logger = await loggers.inSync();
   await eventually('the topic exists', async () => (await fetch(`${logger.api}/api/v1/topics/pods`)).ok);
-  const objects = await render({ values: { collector: { enabled: true, builtin: IS_BUILTIN, ...values } } });
+  const objects = await render({ values: { collector: { enabled: true, ...values } } });
   // The hooks run in order, and the collector must end before its folder is removed.
   t.after(() => collector.stop('SIGKILL'));
   const directory = await directoryOf(t);
@@ -59,7 +46,7 @@ export async function setUp(
     output += text;
     process.stderr.write(text);
   };
-  const place = { directory, api: logger.api, editYaml: setTimers, onOutput };
+  const place = { directory, api: logger.api, onOutput };
   const collector = await localPod(objects, 'collector', place);
 
   const fileOf = (pod: string, container = 'app') =>

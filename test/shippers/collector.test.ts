@@ -1,15 +1,11 @@
 // A collector with the chart's configuration, on files as a container runtime writes them. test/e2e adds Kubernetes.
 
 import assert from 'node:assert/strict';
-import { once } from 'node:events';
 import { mkdir, readdir, readFile, readlink, rename, rm, symlink, writeFile } from 'node:fs/promises';
-import { createServer } from 'node:http';
 import { basename, dirname, join } from 'node:path';
-import { text } from 'node:stream/consumers';
 import { test } from 'node:test';
 import { gzipSync } from 'node:zlib';
 import { run } from '../../scripts/tools/index.ts';
-import { IS_BUILTIN, ONLY_OPENTELEMETRY } from '../support/collector-pod.ts';
 import { sharedConsul } from '../support/consul.ts';
 import { eventually } from '../support/eventually.ts';
 import { allWritten, numbered, PART_BYTES, setUp, TIME, written } from './collector-node.ts';
@@ -137,15 +133,12 @@ for (const signal of ['SIGTERM', 'SIGKILL'])
     node.logger.start(undefined, { DLOG_PRINT_RECORDS: 'false' });
     node.start();
     await node.reaches('exporter_sent_log_records', 3000);
-    const stored = await node.stored('pods', lines.length);
-    assert.deepEqual(new Set(stored), new Set(lines));
-    if (IS_BUILTIN) assert.deepEqual(stored, lines);
-    t.diagnostic(`${stored.length - lines.length} duplicates`);
+    assert.deepEqual(await node.stored('pods', lines.length), lines);
   });
 
 test('a short pod is collected while the collector is still reading another’s burst', async (t) => {
   const node = await setUp(t, consul().urls);
-  const count = IS_BUILTIN ? 600_000 : 120_000;
+  const count = 600_000;
   await node.write('shop_busy', allWritten(numbered('request', count)));
   node.start();
   await node.reaches('exporter_sent_log_records', 2000);
@@ -160,7 +153,7 @@ test('a short pod is collected while the collector is still reading another’s 
   await node.reaches('exporter_queue_capacity', 1);
 });
 
-test('each line is stored once, where the OpenTelemetry Collector’s readers meet and through the kubelet’s compression', async (t) => {
+test('each line is stored once through the kubelet’s compression', async (t) => {
   const node = await setUp(t, consul().urls);
   const file = node.fileOf('shop_web-0');
   const compress = async (stamp: string) => {
@@ -168,7 +161,6 @@ test('each line is stored once, where the OpenTelemetry Collector’s readers me
     await rename(`${file}.tmp`, `${file}.${stamp}.gz`);
     await rm(file);
   };
-  // The parts of the long line are the file's lines 1000 to 1002.
   const lines = [...numbered('known', 999), 'x'.repeat(2.5 * PART_BYTES), ...numbered('known', 1100, 999)];
   await node.write('shop_web-0', allWritten(lines));
   node.start();
@@ -189,84 +181,32 @@ test('each line is stored once, where the OpenTelemetry Collector’s readers me
   assert.equal((await node.search('pods', 'k8s.pod.name:=web-0')).length, lines.length + 1);
 });
 
-for (const [settings, receivers] of [
-  ['by default', undefined],
-  ['if extraConfig replaces exclude', { 'file_log/pods': { exclude: ['/nothing'] } }],
-  ['if extraConfig replaces it with a joined key', { 'file_log/pods::exclude': ['/nothing'] }],
-] as const)
-  test(
-    `only the kubelet’s finished log files are opened ${settings}`,
-    receivers ? ONLY_OPENTELEMETRY : {},
-    async (t) => {
-      const node = await setUp(t, consul().urls, receivers && { extraConfig: { receivers } });
-      const finished = ['0.log', '0.log.20260131-120000', '0.log.20260131-120000.gz'];
-      const longest = '0.log.20260131-120000.gz.tmp';
-      const beginnings = Array.from(longest.slice(4), (_, at) => longest.slice(0, at + 5));
-      const others = [
-        ...beginnings.filter((name) => !finished.includes(name)),
-        ...['tmp', 'xz', 'gx', 'zst'].map((extension) => `0.log.20260131-120000.${extension}`),
-        ...['.1', '.1.gz', '.gz', '-20260131', '-20260131.gz', '~'].map((suffix) => `0.log${suffix}`),
-        ...['2026-01-31-1200', '20260131-1769860800'].map((date) => `0.log.${date}`),
-      ];
-      for (const [at, name] of [...others, ...finished].entries()) {
-        const directory = dirname(node.fileOf(`shop_web-${at}`));
-        const content = Buffer.concat(written(name));
-        await mkdir(directory, { recursive: true });
-        await writeFile(join(directory, name), name.endsWith('.gz') ? gzipSync(content) : content);
-      }
-      node.start();
-      assert.deepEqual((await node.stored('pods', finished.length)).sort(), finished);
-      // A file that cannot be parsed would show only here. The built-in collector may close a file that it has read.
-      const descriptors = `/proc/${node.pid()}/fd`;
-      const links = (await readdir(descriptors)).map((fd) => readlink(join(descriptors, fd)).catch(() => ''));
-      const open = (await Promise.all(links)).filter((path) => path.includes('shop_web-'));
-      const names = new Set(open.map((path) => basename(path)));
-      assert.deepEqual(names.difference(new Set(finished)), new Set());
-      if (!IS_BUILTIN) assert.equal(names.size, finished.length);
-    },
-  );
-
-test(
-  'an exporter of extraConfig gets each line once, also behind the filter that 0.7.0 needed',
-  ONLY_OPENTELEMETRY,
-  async (t) => {
-    const received = { plain: [], filtered: [] };
-    await using server = createServer(async (request, response) => {
-      const lines = (await text(request)).match(/step \d+/g) ?? [];
-      received[request.url.split('/')[1]].push(...lines);
-      response.setHeader('connection', 'close').end();
-    }).listen(0, '127.0.0.1');
-    await once(server, 'listening');
-    const exporterTo = (path: string) => ({
-      endpoint: `http://127.0.0.1:${server.address().port}/${path}`,
-      encoding: 'json',
-      compression: 'none',
-    });
-    const extraConfig = {
-      exporters: { 'otlp_http/plain': exporterTo('plain'), 'otlp_http/filtered': exporterTo('filtered') },
-      processors: { 'filter/copies': { log_conditions: ['log.attributes["dlog.reader"] == "first"'] } },
-      service: {
-        pipelines: {
-          'logs/pods': { exporters: ['otlp_http/pods', 'otlp_http/plain'] },
-          'logs/own': {
-            receivers: ['file_log/pods'],
-            processors: ['filter/copies'],
-            exporters: ['otlp_http/filtered'],
-          },
-        },
-      },
-    };
-    const node = await setUp(t, consul().urls, { extraConfig });
-    const lines = numbered('step', 1200);
-    await node.write('shop_web', allWritten(lines));
-    node.start();
-    // The loggers still get both readers' copies.
-    await node.reaches('exporter_sent_log_records', lines.length + 1000);
-    await node.stop('SIGTERM');
-    assert.deepEqual(await node.stored('pods', lines.length), lines);
-    for (const one of Object.values(received)) assert.deepEqual(one.sort(), lines.toSorted());
-  },
-);
+test('only the kubelet’s finished log files are opened', async (t) => {
+  const node = await setUp(t, consul().urls);
+  const finished = ['0.log', '0.log.20260131-120000', '0.log.20260131-120000.gz'];
+  const longest = '0.log.20260131-120000.gz.tmp';
+  const beginnings = Array.from(longest.slice(4), (_, at) => longest.slice(0, at + 5));
+  const others = [
+    ...beginnings.filter((name) => !finished.includes(name)),
+    ...['tmp', 'xz', 'gx', 'zst'].map((extension) => `0.log.20260131-120000.${extension}`),
+    ...['.1', '.1.gz', '.gz', '-20260131', '-20260131.gz', '~'].map((suffix) => `0.log${suffix}`),
+    ...['2026-01-31-1200', '20260131-1769860800'].map((date) => `0.log.${date}`),
+  ];
+  for (const [at, name] of [...others, ...finished].entries()) {
+    const directory = dirname(node.fileOf(`shop_web-${at}`));
+    const content = Buffer.concat(written(name));
+    await mkdir(directory, { recursive: true });
+    await writeFile(join(directory, name), name.endsWith('.gz') ? gzipSync(content) : content);
+  }
+  node.start();
+  assert.deepEqual((await node.stored('pods', finished.length)).sort(), finished);
+  // A file that cannot be parsed would show only here. The collector may close a file that it has read.
+  const descriptors = `/proc/${node.pid()}/fd`;
+  const links = (await readdir(descriptors)).map((fd) => readlink(join(descriptors, fd)).catch(() => ''));
+  const open = (await Promise.all(links)).filter((path) => path.includes('shop_web-'));
+  const names = new Set(open.map((path) => basename(path)));
+  assert.deepEqual(names.difference(new Set(finished)), new Set());
+});
 
 test('lines wait in their files while the queue cannot be written', async (t) => {
   const node = await setUp(t, consul().urls);
@@ -277,9 +217,7 @@ test('lines wait in their files while the queue cannot be written', async (t) =>
   await node.stored('pods', 1);
   await limitFiles('0');
   await node.write('shop_web-0', allWritten(lines.slice(1)));
-  await (IS_BUILTIN
-    ? node.logs('cannot be written')
-    : node.reaches('exporter_enqueue_failed_log_records', 1));
+  await node.logs('cannot be written');
   await limitFiles('unlimited');
   assert.deepEqual(new Set(await node.stored('pods', lines.length)), new Set(lines));
 });

@@ -1,12 +1,12 @@
-// Both forms of the pod for Events must store the same bytes, and continue from each other's positions.
+// The pod for Events stores the same bytes as the last release's, and each continues from the other's positions.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { ONLY_OPENTELEMETRY } from '../support/collector-pod.ts';
 import { sharedConsul } from '../support/consul.ts';
 import { eventsPod } from '../support/events-pod.ts';
 import { eventually } from '../support/eventually.ts';
 import { containerStatus, ended, event, FINISHED_AT, KubeObjects, pod } from '../support/kube-objects.ts';
 import { Loggers } from '../support/loggers.ts';
+import { lastRelease, type Release } from '../support/releases.ts';
 import { directoryOf } from './shipping.ts';
 
 const WAIT_MS = 60_000;
@@ -19,11 +19,9 @@ const VALUES = {
   mask: { presets: ['passwords'], fields: ['card'], expressions: ['ticket-\\d+'] },
 };
 
-/** The Collector orders labels at random. The other two times are those of sending. */
+/** Leaves out the times of sending. */
 function comparable(value: string): string {
-  const labels = /"k8s\.pod\.label\.(?!dlog:state)[^"]*":"[^"]*",/g;
-  const sorted = value.match(labels)?.sort() ?? [];
-  const text = value.replace(labels, () => sorted.shift()).replace(/"observedTime":"[^"]*"/, 'OBSERVED');
+  const text = value.replace(/"observedTime":"[^"]*"/, 'OBSERVED');
   return text.replace(/^\{"time":"(?!2026-01-31|1970)[^"]*"/, '{NOW');
 }
 
@@ -37,10 +35,10 @@ async function setUp(t) {
     const text = await (await fetch(`${api}/api/v1/topics/${topic}/log?offset=earliest`)).text();
     return (text.match(/.*"value".*/g) ?? []).map((row) => `${topic} ${comparable(JSON.parse(row).value)}`);
   }
-  /** Runs one form until `count` records are stored in all, and returns those of each topic. */
-  async function run(builtin: boolean, count: number): Promise<string[][]> {
+  /** Runs the pod of a release, or today's, until `count` records are stored in all, and returns those of each topic. */
+  async function run(count: number, release?: Release): Promise<string[][]> {
     const place = { directory: await directoryOf(t), kubeConfig: kube.kubeConfig(), api };
-    const events = await eventsPod({ ...place, values: { ...VALUES, builtin } });
+    const events = await eventsPod({ ...place, values: VALUES, release });
     t.after(() => events.stop('SIGKILL'));
     events.start();
     const readAll = () => Promise.all(TOPICS.map(read));
@@ -119,23 +117,24 @@ function fill(kube: KubeObjects): number {
   return count;
 }
 
-test('both forms store the same records', ONLY_OPENTELEMETRY, async (t) => {
+test('both versions store the same records', async (t) => {
   const { kube, run } = await setUp(t);
   const count = fill(kube);
-  const theirs = await run(false, count);
+  const theirs = await run(count, await lastRelease());
   kube.positions = undefined;
-  const both = await run(true, 2 * count);
+  const both = await run(2 * count);
   const ours = both.map((records, at) => records.slice(theirs[at].length));
   assert.equal(theirs.flat().length, count);
   assert.deepEqual(ours.flat().sort(), theirs.flat().sort());
 });
 
-test('each form continues where the other one has stopped', ONLY_OPENTELEMETRY, async (t) => {
+test('each version continues where the other one has stopped', async (t) => {
   const { kube, run } = await setUp(t);
-  for (const [at, builtin] of [false, true, false].entries()) {
+  const last = await lastRelease();
+  for (const [at, release] of [last, undefined, last].entries()) {
     kube.put('pods', pod(`shop/job-${at}`, [containerStatus(0, ended(`${at}`, 1))]));
     kube.put('events', event(`shop/Pod/job-${at}`, 'Started'));
-    const [records] = await run(builtin, 2 * at + 2);
+    const [records] = await run(2 * at + 2, release);
     assert.equal(new Set(records).size, 2 * at + 2);
     assert.equal(records.length, 2 * at + 2);
   }

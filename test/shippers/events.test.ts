@@ -4,7 +4,6 @@ import { once } from 'node:events';
 import { type AddressInfo, connect, createServer } from 'node:net';
 import { test } from 'node:test';
 import { LogClient } from '../../src/client/index.ts';
-import { ONLY_BUILTIN } from '../support/collector-pod.ts';
 import { sharedConsul } from '../support/consul.ts';
 import { eventsPod } from '../support/events-pod.ts';
 import { eventually } from '../support/eventually.ts';
@@ -256,41 +255,37 @@ test('a stuck pod is in trouble until it recovers or is deleted, also while no w
   );
 });
 
-test(
-  'a storm survives an API server outage, and a restart with a request in flight',
-  ONLY_BUILTIN,
-  async (t) => {
-    const COUNT = 3000;
-    let losesResponses = true;
-    const { kube, events, stored } = await setUp(t, {}, async (api) => {
-      const proxy = createServer((client) => {
-        const logger = connect(Number(new URL(api).port), '127.0.0.1');
-        client.on('error', () => {}).pipe(logger.on('error', () => {}));
-        if (losesResponses) logger.resume();
-        else logger.pipe(client);
-      });
-      t.after(() => proxy.close());
-      await once(proxy.listen(0, '127.0.0.1'), 'listening');
-      return `http://127.0.0.1:${(proxy.address() as AddressInfo).port}`;
+test('a storm survives an API server outage, and a restart with a request in flight', async (t) => {
+  const COUNT = 3000;
+  let losesResponses = true;
+  const { kube, events, stored } = await setUp(t, {}, async (api) => {
+    const proxy = createServer((client) => {
+      const logger = connect(Number(new URL(api).port), '127.0.0.1');
+      client.on('error', () => {}).pipe(logger.on('error', () => {}));
+      if (losesResponses) logger.resume();
+      else logger.pipe(client);
     });
-    let failures = 0;
-    kube.faults.push(() => (failures-- > 0 ? 503 : null));
-    const reasons = Array.from({ length: COUNT }, (_, at) => `Reason${at}`);
-    for (const reason of reasons) kube.put('events', event('shop/Pod/gone', reason));
-    failures = 2;
-    events.start();
-    await stored(1);
+    t.after(() => proxy.close());
+    await once(proxy.listen(0, '127.0.0.1'), 'listening');
+    return `http://127.0.0.1:${(proxy.address() as AddressInfo).port}`;
+  });
+  let failures = 0;
+  kube.faults.push(() => (failures-- > 0 ? 503 : null));
+  const reasons = Array.from({ length: COUNT }, (_, at) => `Reason${at}`);
+  for (const reason of reasons) kube.put('events', event('shop/Pod/gone', reason));
+  failures = 2;
+  events.start();
+  await stored(1);
 
-    failures = 2;
-    const stopping = events.stop('SIGTERM');
-    // Only the retry after the request's timeout gets a response.
-    losesResponses = false;
-    await stopping;
-    events.start();
-    await stored(COUNT);
-    kube.put('events', event('shop/Pod/gone', 'Last'));
-    await stored(1, 'pods', 'Last');
-    const found = (await stored(COUNT)).map((row) => lineOf(row).reason);
-    assert.deepEqual(found, [...reasons, 'Last']);
-  },
-);
+  failures = 2;
+  const stopping = events.stop('SIGTERM');
+  // Only the retry after the request's timeout gets a response.
+  losesResponses = false;
+  await stopping;
+  events.start();
+  await stored(COUNT);
+  kube.put('events', event('shop/Pod/gone', 'Last'));
+  await stored(1, 'pods', 'Last');
+  const found = (await stored(COUNT)).map((row) => lineOf(row).reason);
+  assert.deepEqual(found, [...reasons, 'Last']);
+});

@@ -5,9 +5,8 @@ import { globSync } from 'node:fs';
 import { readdir, readFile } from 'node:fs/promises';
 import { test } from 'node:test';
 import { parse } from 'yaml';
-import { IS_BUILTIN } from '../support/collector-pod.ts';
 import { sharedConsul } from '../support/consul.ts';
-import { linesOf, setUp, TIME, textOf, withCopies, written } from './collector-node.ts';
+import { linesOf, setUp, textOf, written } from './collector-node.ts';
 
 /**
  * What small programs wrote for good requests, a 503 and an exception, without their start and most frames. A model-labelled line
@@ -41,12 +40,10 @@ test('each event of a framework is a record with its level, and its status can b
     const records = await recordsIn(file);
     // With a last line, no trace depends on the order of two timers.
     for (const stream of ['stdout', 'stderr']) records.push({ stream, level: 'info', text: 'INFO stopped' });
-    // The Collector tells files apart by their first bytes.
-    const time = new Date(Date.parse(TIME) + programs.size).toISOString();
     programs.set(pod, records);
     await node.write(
       `shop_${pod}`,
-      records.flatMap(({ stream, text }) => linesOf([text]).flatMap((line) => written(line, stream, time))),
+      records.flatMap(({ stream, text }) => linesOf([text]).flatMap((line) => written(line, stream))),
     );
   }
   node.start();
@@ -76,14 +73,11 @@ async function recipeWith(pattern: RegExp) {
 }
 
 test('the recipe for noise drops health checks and a sidecar, and stores other lines and traces once', async (t) => {
-  const { collector } = await recipeWith(
-    IS_BUILTIN ? /excludeLines:.*healthz/s : /filter\/opt-out:.*healthz/s,
-  );
+  const { collector } = await recipeWith(/excludeLines:.*healthz/s);
   const node = await setUp(t, consul().urls, { ...collector, multiline: true });
   const access = (status) =>
     `10.0.0.1 - - [31/Jan/2026:12:00:00 +0000] "GET /healthz HTTP/1.1" ${status} 200`;
   const noise = [access(200), '  --> GET /readyz 200 1ms', '{"status":200,"path":"/healthz"}'];
-  // With the noise, these reach beyond the lines that both readers send.
   const kept = [
     access(503),
     '{"status":503,"path":"/healthz"}',
@@ -96,7 +90,7 @@ test('the recipe for noise drops health checks and a sidecar, and stores other l
     linesOf(kept.flatMap((record) => [...noise, record])).flatMap((line) => written(line)),
   );
   node.start();
-  await node.reaches('exporter_sent_log_records', withCopies(kept.length, 249));
+  await node.reaches('exporter_sent_log_records', kept.length);
   await node.stop('SIGTERM');
   assert.deepEqual((await node.search('pods')).map(textOf).sort(), kept.sort());
 });

@@ -5,9 +5,8 @@ import { rename } from 'node:fs/promises';
 import { test } from 'node:test';
 import { format } from 'node:util';
 import { LEVEL_NAMES } from '../../src/search/fields/levels.ts';
-import { IS_BUILTIN } from '../support/collector-pod.ts';
 import { sharedConsul } from '../support/consul.ts';
-import { linesOf, PART_BYTES, setUp, textOf, timeAt, withLongTimers, written } from './collector-node.ts';
+import { linesOf, PART_BYTES, setUp, textOf, timeAt, written } from './collector-node.ts';
 
 const ORDER = { id: 7, 'sent to': ['a b', { at: null }], paid: true };
 const failure = (message: string, more = {}) =>
@@ -99,7 +98,6 @@ test('indented lines keep their own records and times, unless they were written 
   };
   const busy = {
     tab: jobs('\t', 250),
-    // These reach beyond the lines that both readers send.
     four: jobs('    ', 2100),
     two: [...jobs('  ', 3), '  a message\n  of two lines', '  the next one'],
     // At once, each of these would be part of a report.
@@ -248,7 +246,7 @@ test('indented lines stay apart when they are read in pieces, and a message stay
   const before = jobs('\t', 4);
   await node.write('shop_web', spaced(before.slice(0, 2), 2));
   node.start();
-  await node.reaches(IS_BUILTIN ? 'exporter_sent_log_records' : 'fileconsumer_open_files', 1);
+  await node.reaches('exporter_sent_log_records', 1);
   await node.write('shop_web', spaced(before.slice(2), 2, 4));
   await assertSpaced(node, 'web', before, 2);
   // The former file's last deadline is for line 5 too.
@@ -258,11 +256,8 @@ test('indented lines stay apart when they are read in pieces, and a message stay
   await assertSpaced(node, 'web', [...before, ...after], 2);
 });
 
-test('lines in several parts leave no copies in memory', async (t) => {
-  // Room for the copies of one read. Beyond it, recombine drops all deadlines, and the jobs would be joined.
-  const withLittleRoom = (config: string) =>
-    withLongTimers(config).replaceAll('max_sources: 100000', 'max_sources: 105');
-  const node = await setUp(t, consul().urls, { multiline: true }, {}, withLittleRoom);
+test('indented lines stay apart after lines in several parts', async (t) => {
+  const node = await setUp(t, consul().urls, { multiline: true });
   const records = [...Array(20).fill('x'.repeat(PART_BYTES + 1)), 'starting\n\tthe jobs', ...jobs('\t', 200)];
   const asDocker = (line: Buffer): Buffer => {
     const [, time, tag, text] = /^(\S+) stdout (.) (.*)\n$/.exec(String(line));

@@ -49,7 +49,7 @@ const LINES = [
   '\x1b[36mpassword\x1b[0m=«hunter2» next',
   '\x1b[3mpassword\x1b[0m\x1b[2m=\x1b[0m«hunter2» next',
   '\x1b[35mpassword\x1b[39m: "«hunter2»"',
-  // biome-ignore lint/suspicious/noTemplateCurlyInString: the Collector must not expand it.
+  // biome-ignore lint/suspicious/noTemplateCurlyInString: nothing must expand it.
   'at «${env:HOME}»',
 ];
 const plain = (line) => line.replaceAll(/[«»¦]/g, '');

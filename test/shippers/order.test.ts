@@ -5,11 +5,10 @@ import { rename, rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { IS_BUILTIN, ONLY_OPENTELEMETRY } from '../support/collector-pod.ts';
 import { sharedConsul } from '../support/consul.ts';
 import { eventually } from '../support/eventually.ts';
 import { recordOf } from '../support/printers.ts';
-import { setUp, withCopies, withLongTimers, written } from './collector-node.ts';
+import { setUp, written } from './collector-node.ts';
 
 const consul = sharedConsul();
 const WAIT_MS = 240_000;
@@ -36,13 +35,12 @@ async function assertStored(node, pod: string, expected: string[]): Promise<void
 }
 
 for (const [runtime, format] of Object.entries(RUNTIMES))
-  test(`traces of ${runtime} stay whole and in order, across line 1,000 and a rotation`, async (t) => {
+  test(`traces of ${runtime} stay whole and in order, across a rotation`, async (t) => {
     const node = await setUp(t, consul().urls, { multiline: true });
     const write = (lines: string[]) => node.write('shop_web', lines.flatMap(format));
     const records = [...Array(9).fill('starting'), ...recordsOf('job', 12_000)];
     const lines = linesOf(records);
     const rotatedAt = lines.indexOf('ERROR failed run=job n=10500') + 2;
-    assert.match(lines[999], /^ERROR/);
     await write(lines.slice(0, 3000));
     node.start();
     await node.stored('pods', 1800);
@@ -56,37 +54,6 @@ for (const [runtime, format] of Object.entries(RUNTIMES))
     await assertStored(node, 'web', records);
   });
 
-/** The timer of join-traces ends between two reads, as in a collector that is behind. */
-function withOverdueTraces(config: string): string {
-  const timer = /(?<=force_flush_period: )\w+(?=\s+id: join-traces\n)/g;
-  assert.match(config, timer);
-  return withLongTimers(config).replaceAll(timer, '50ms');
-}
-
-test(
-  'a trace that is overdue between two reads stays whole and in its place',
-  ONLY_OPENTELEMETRY,
-  async (t) => {
-    const node = await setUp(t, consul().urls, { multiline: true }, {}, withOverdueTraces);
-    const records = recordsOf('job', 3);
-    const lines = linesOf(records);
-    const cuts = [1, 2, 3, 4];
-    const writeAll = (linesAt: (cut: number) => string[]) =>
-      Promise.all(cuts.map((cut) => node.write(`shop_cut${cut}`, linesAt(cut).flatMap(RUNTIMES.containerd))));
-    // The Collector tells files apart by their first bytes.
-    await writeAll((cut) => [`starting ${cut}`]);
-    node.start();
-    await node.reaches('exporter_sent_log_records', 2 * cuts.length);
-    await writeAll((cut) => lines.slice(0, cut));
-    await sleep(1200);
-    await writeAll((cut) => lines.slice(cut));
-    for (const cut of cuts)
-      await t.test(`after line ${cut}`, () =>
-        assertStored(node, `cut${cut}`, [`starting ${cut}`, ...records]),
-      );
-  },
-);
-
 test('equal lines with one time of CRI-O both stay, through a new leader and a rotation', async (t) => {
   const node = await setUp(t, consul().urls, { clusterName: '007' });
   const time = new Date().toISOString().replace('Z', '000000+00:00');
@@ -98,18 +65,18 @@ test('equal lines with one time of CRI-O both stay, through a new leader and a r
   await write(['starting', 'same']);
   node.start();
   await node.stored('pods', 2);
-  await node.reaches('exporter_sent_log_records', withCopies(2, 2));
+  await node.reaches('exporter_sent_log_records', 2);
   await node.logger.kill();
   node.logger.start();
   const file = node.fileOf('shop_web');
   await rename(file, `${file}.20260131-120000`);
   await write(['same', 'done']);
-  await node.reaches('exporter_sent_log_records', withCopies(4, 2));
+  await node.reaches('exporter_sent_log_records', 4);
   await assertStored(node, 'web', ['starting', 'same', 'same', 'done']);
-  const [ofFirst, , , ofAll] = (await node.search('pods')).map(({ value }) => JSON.parse(value));
-  assert.equal(ofFirst.resource.attributes['k8s.cluster.name'], '007');
-  assert.deepEqual(ofFirst.resource, ofAll.resource);
-  assert.deepEqual(ofFirst.attributes, { 'log.iostream': 'stdout' });
+  const [first, , , last] = (await node.search('pods')).map(({ value }) => JSON.parse(value));
+  assert.equal(first.resource.attributes['k8s.cluster.name'], '007');
+  assert.deepEqual(first.resource, last.resource);
+  assert.deepEqual(first.attributes, { 'log.iostream': 'stdout' });
 });
 
 test('Jobs beside a flood are stored once, through a frozen and a killed logger', async (t) => {
@@ -125,10 +92,10 @@ test('Jobs beside a flood are stored once, through a frozen and a killed logger'
   await write('stays', job);
   await assertStored(node, 'gone', job.slice(0, 10));
   await rm(dirname(node.fileOf('shop_gone')), { recursive: true });
-  // The collector gives up after 10 s or 5 s, and sends its request again.
+  // The collector gives up after 10 s, and sends its request again.
   process.kill(node.logger.pid, 'SIGSTOP');
   await write('busy', flood.slice(50_000));
-  await sleep(IS_BUILTIN ? 12_000 : 7000);
+  await sleep(12_000);
   process.kill(node.logger.pid, 'SIGCONT');
   await node.search('pods', 'k8s.pod.name:=gone');
   await node.logger.kill();

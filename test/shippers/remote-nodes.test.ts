@@ -6,13 +6,12 @@ import { test } from 'node:test';
 import { parse } from 'yaml';
 import { REMOTE_NODES_MAX } from '../../src/limits.ts';
 import { send } from '../support/api.ts';
-import { localPod, ONLY_BUILTIN } from '../support/collector-pod.ts';
+import { localPod } from '../support/collector-pod.ts';
 import { sharedConsul } from '../support/consul.ts';
 import { eventually } from '../support/eventually.ts';
 import { collectedRequest } from '../support/ingest.ts';
-import { event, KubeObjects, pod } from '../support/kube-objects.ts';
+import { KubeObjects, pod } from '../support/kube-objects.ts';
 import { Loggers } from '../support/loggers.ts';
-import { release } from '../support/releases.ts';
 import { chartDirectory, render } from '../support/tools.ts';
 import { merged } from '../support/values.ts';
 import { directoryOf } from './shipping.ts';
@@ -26,7 +25,7 @@ const collectorOn = (nodeName: string, namespace = 'default') =>
     spec: { nodeName },
   });
 
-async function startCentral(t, more: object) {
+async function startCentral(t) {
   const directory = await directoryOf(t);
   const [local, remote] = [join(directory, 'local'), join(directory, 'remote')];
   for (const path of [local, remote]) await mkdir(path);
@@ -38,7 +37,7 @@ async function startCentral(t, more: object) {
     DLOG_TOPICS: 'remote-pods.prod,remote-pods.staging',
   };
   const access = { token: tokenOf('read') };
-  const loggers = await Loggers.start(t, { consulUrls: consul().urls, environment, access, ...more });
+  const loggers = await Loggers.start(t, { consulUrls: consul().urls, environment, access });
   const leader = await loggers.inSync();
   const hasTopics = async () => (await get(leader.api, '/api/v1/topics')).includes('remote-pods.staging');
   await eventually('the topics exist', hasTopics);
@@ -52,14 +51,12 @@ async function startEventsPod(t, kube: KubeObjects, endpoint: string) {
   await writeFile(join(directory, 'token'), tokenOf('prod'));
   const placeholder = 'https://central.invalid';
   const collector = {
-    builtin: true,
     endpoint: placeholder,
     clusterName: 'prod',
     tokenSecret: { name: 'token' },
   };
   const file = parse(await readFile(`${chartDirectory}/values-remote.yaml`, 'utf8'));
-  const output: string[] = [];
-  const place = { directory, environment: { KUBECONFIG }, onOutput: (text: string) => output.push(text) };
+  const place = { directory, environment: { KUBECONFIG } };
   const events = await localPod(await render({ values: merged(file, { collector }) }), 'events', place);
   await writeFile(
     events.configFile,
@@ -67,7 +64,6 @@ async function startEventsPod(t, kube: KubeObjects, endpoint: string) {
   );
   t.after(() => events.stop('SIGKILL'));
   events.start();
-  return output;
 }
 
 const get = async (api: string, path: string) => (await send(api + path, { headers: as('read') })).text;
@@ -90,8 +86,8 @@ function post(api: string, cluster: string, query: string, nodes: string[], more
   return send(`${api}/v1/logs${query}`, { headers, body });
 }
 
-test('the leader expects the nodes that a remote cluster lists', ONLY_BUILTIN, async (t) => {
-  const { loggers, leader } = await startCentral(t, {});
+test('the leader expects the nodes that a remote cluster lists', async (t) => {
+  const { loggers, leader } = await startCentral(t);
   const follower = loggers.all.find((one) => one !== leader);
   using kube = await KubeObjects.start();
   const matchFields = [{ key: 'metadata.name', operator: 'In', values: ['full'] }];
@@ -139,23 +135,4 @@ test('the leader expects the nodes that a remote cluster lists', ONLY_BUILTIN, a
       if (/^distributed_logger_is_leader\S* 1/m.test(await get(one.api, '/metrics'))) return one;
   });
   await shows(next.api, ['prod,a silent', 'prod,b silent', 'prod,full silent']);
-});
-
-test('0.10.0 stores nothing of the list, and does not take it for a heartbeat', ONLY_BUILTIN, async (t) => {
-  const { leader } = await startCentral(t, { count: 1, main: (await release('ba114533')).logger });
-  using kube = await KubeObjects.start();
-  kube.put('pods', collectorOn('a'));
-  const output = await startEventsPod(t, kube, leader.api);
-  const isRefused = async () => /code="invalid-request".* 1$/m.test(await get(leader.api, '/metrics'));
-  await eventually('the list has arrived', isRefused);
-  assert.deepEqual(await heard(leader.api, 'cluster'), ['prod silent', 'staging silent']);
-
-  kube.put('events', event('/Node/a', 'Rebooted'));
-  const read = async () =>
-    (await get(leader.api, '/api/v1/topics/remote-pods.prod/log?offset=earliest')).match(/.*"value".*/g);
-  assert.deepEqual(
-    (await eventually('the Event is stored', read)).map((row) => row.includes('Rebooted')),
-    [true],
-  );
-  assert.deepEqual([output, leader.lines.filter((line) => /"level":[4-6]0/.test(line))], [[], []]);
 });

@@ -12,7 +12,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { parse } from 'yaml';
 import { freePorts } from '../../src/stack/ports.ts';
 import { Authority, putFile } from '../support/authority.ts';
-import { IS_BUILTIN, localPod, ONLY_BUILTIN } from '../support/collector-pod.ts';
+import { localPod } from '../support/collector-pod.ts';
 import { sharedConsul } from '../support/consul.ts';
 import { eventually } from '../support/eventually.ts';
 import { Loggers } from '../support/loggers.ts';
@@ -53,7 +53,6 @@ async function startCentral(t, directory: string) {
 /** A node's collector pod. */
 async function startNode(t, directory: string, endpoint: string) {
   const collector = {
-    builtin: IS_BUILTIN,
     endpoint,
     clusterName: 'prod',
     tokenSecret: { name: 'token' },
@@ -66,31 +65,21 @@ async function startNode(t, directory: string, endpoint: string) {
   };
   const pod = await localPod(objects, 'collector', { directory, onOutput });
   t.after(() => pod.stop('SIGKILL'));
-  if (!IS_BUILTIN) pod.start(['collector']);
-  const sending = IS_BUILTIN ? 'collector' : 'relay';
   const sumOf = async (metric: string) => (await pod.samples(metric)).reduce((sum, value) => sum + value, 0);
   return {
-    /** Kills the container that knows the endpoint, and starts it with another. */
+    /** Kills the collector, and starts it with another endpoint. */
     async sendTo(url: string, proxy = ''): Promise<void> {
-      await pod.stop('SIGKILL', [sending]);
-      if (IS_BUILTIN) {
-        const settings = JSON.parse(await readFile(pod.configFile, 'utf8'));
-        await writeFile(pod.configFile, JSON.stringify({ ...settings, endpoint: url, proxy }));
-      } else {
-        const { words } = pod.commands.get(sending);
-        words[words.findIndex((word) => word.startsWith('https:'))] = url;
-      }
-      pod.start([sending]);
+      await pod.stop('SIGKILL');
+      const settings = JSON.parse(await readFile(pod.configFile, 'utf8'));
+      await writeFile(pod.configFile, JSON.stringify({ ...settings, endpoint: url, proxy }));
+      pod.start();
     },
     /** Resolves once the lines that `print` writes are in the queue, and with their bytes. */
-    async queues(count: number, print: () => Promise<number>): Promise<number> {
-      const metric = IS_BUILTIN
-        ? 'otelcol_exporter_queue_size'
-        : 'otelcol_receiver_accepted_log_records(?=.*remote-pods)';
-      const before = await sumOf(metric);
+    async queues(print: () => Promise<number>): Promise<number> {
+      const before = await sumOf('otelcol_exporter_queue_size');
       const bytes = await print();
       const isQueued = async () =>
-        (await sumOf(metric)) >= before + (IS_BUILTIN ? bytes : count) &&
+        (await sumOf('otelcol_exporter_queue_size')) >= before + bytes &&
         (await sumOf('otelcol_fileconsumer_reading_files')) === 0;
       await eventually('the lines are queued', isQueued, WAIT_MS);
       return bytes;
@@ -232,32 +221,28 @@ test('a remote node sends each line once and in order through faults', async (t)
     assert.equal(time, Date.parse(JSON.parse(printed.at(-1)).time));
   });
 
-  await t.test(
-    'an HTTP proxy that is down is named, and then carries the lines',
-    ONLY_BUILTIN,
-    async (step) => {
-      const [port] = await freePorts(1);
-      await node.sendTo(link.url, `http://127.0.0.1:${port}`);
-      await print(100);
-      await node.logs(new RegExp(`ECONNREFUSED 127.0.0.1:${port}`));
-      const asked: string[] = [];
-      const proxy = createServer().on('connect', ({ url }, socket) => {
-        asked.push(url);
-        socket.write('HTTP/1.1 200 OK\r\n\r\n');
-        pipeline(socket, connect(Number(new URL(link.url).port), '127.0.0.1'), socket, () => {});
-      });
-      step.after(() => proxy.close());
-      proxy.listen(port, '127.0.0.1');
-      await assertStored();
-      assert.deepEqual(new Set(asked), new Set([new URL(link.url).host]));
-    },
-  );
+  await t.test('an HTTP proxy that is down is named, and then carries the lines', async (step) => {
+    const [port] = await freePorts(1);
+    await node.sendTo(link.url, `http://127.0.0.1:${port}`);
+    await print(100);
+    await node.logs(new RegExp(`ECONNREFUSED 127.0.0.1:${port}`));
+    const asked: string[] = [];
+    const proxy = createServer().on('connect', ({ url }, socket) => {
+      asked.push(url);
+      socket.write('HTTP/1.1 200 OK\r\n\r\n');
+      pipeline(socket, connect(Number(new URL(link.url).port), '127.0.0.1'), socket, () => {});
+    });
+    step.after(() => proxy.close());
+    proxy.listen(port, '127.0.0.1');
+    await assertStored();
+    assert.deepEqual(new Set(asked), new Set([new URL(link.url).host]));
+  });
 
   await t.test('a backlog is sent with 100 ms of added latency', async (step) => {
     // The queue is filled first, so that the rate is that of the requests, and not that of reading the file.
     await node.sendTo(`${link.url}/wrong`);
     const [from, count] = [stored.length, Number(REMOTE_BACKLOG_LINES)];
-    const bytes = await node.queues(count, () => print(count));
+    const bytes = await node.queues(() => print(count));
     link.latencyMs = 100;
     await node.sendTo(link.url);
     await assertStored();

@@ -1,4 +1,4 @@
-// A node switches from the OpenTelemetry Collector to the built-in collector, and back. Both are real, and share their state directory.
+// A node switches from the OpenTelemetry Collector of 0.11.0's chart to the built-in collector, and back. Both are real, and share their state directory.
 import assert from 'node:assert/strict';
 import { readdir, truncate, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -10,6 +10,7 @@ import { sharedConsul } from '../support/consul.ts';
 import { eventually } from '../support/eventually.ts';
 import { KubeObjects, pod } from '../support/kube-objects.ts';
 import { Loggers } from '../support/loggers.ts';
+import { lastRelease } from '../support/releases.ts';
 import { numbered, PodFiles, withoutReaderAll } from '../support/switching.ts';
 import { render } from '../support/tools.ts';
 import { directoryOf } from './shipping.ts';
@@ -51,6 +52,7 @@ async function setUp(t) {
     async start(which: 'builtin' | 'opentelemetry', { isCutOff = false, values = {}, ...place } = {}) {
       const objects = await render({
         values: { collector: { enabled: true, builtin: which === 'builtin', ...values } },
+        chart: which === 'builtin' ? undefined : (await lastRelease()).chart,
       });
       const onOutput = (text: string) => {
         output += text;
@@ -89,20 +91,30 @@ async function setUp(t) {
   };
 }
 
-async function assertOnce(node, name: string, count: number): Promise<void> {
-  assert.deepEqual(await node.storedUpTo(name, `${name} ${count - 1}`), numbered(name, 0, count));
+/** Each line is stored once, except that the first `copies` lines are stored once more, because both readers had them. */
+async function assertStored(node, name: string, count: number, copies = 0, text = name): Promise<void> {
+  const expected = [...numbered(text, 0, count), ...numbered(text, 0, copies)];
+  await node.storedUpTo(name, `${text} ${count - 1}`);
+  await eventually(
+    'all are stored',
+    async () => (await node.linesOf(name)).length >= expected.length,
+    WAIT_MS,
+  );
+  const stored = await node.linesOf(name);
+  assert.deepEqual(stored.toSorted(), expected.sort());
+  if (copies === 0) assert.deepEqual(stored, numbered(text, 0, count));
 }
 
-test('with healthy loggers, no line is lost or repeated', async (t) => {
+test('with healthy loggers, the switch loses and repeats no line', async (t) => {
   const node = await setUp(t);
   const { files } = node;
   await node.start('opentelemetry');
   files.write('shop_old', numbered('old', 0, 2500));
   files.write('shop_young', numbered('young', 0, 10));
-  await assertOnce(node, 'old', 2500);
+  await assertStored(node, 'old', 2500, 1000);
   files.compress(files.rotate('shop_old'));
   files.write('shop_old', numbered('old', 2500, 2600));
-  await assertOnce(node, 'old', 2600);
+  await assertStored(node, 'old', 2600, 1000);
   await node.hasQueued(2600 + 1000 + READERS * 10);
   await node.isDrained();
   await node.stop();
@@ -113,15 +125,16 @@ test('with healthy loggers, no line is lost or repeated', async (t) => {
   files.write('shop_young', numbered('young', 10, 20));
   files.write('shop_new', numbered('new', 0, 10));
   await node.start('builtin');
-  await assertOnce(node, 'old', 2800);
-  await assertOnce(node, 'young', 20);
-  await assertOnce(node, 'new', 10);
+  await assertStored(node, 'old', 2800, 1000);
+  await assertStored(node, 'young', 20, 10);
+  await assertStored(node, 'new', 10);
   assert.doesNotMatch(node.output(), /cannot|lost/);
 });
 
-test('a backlog with a deleted pod is stored once, also if the import is killed', async (t) => {
+test('a backlog with a deleted pod is stored, also if the import is killed', async (t) => {
   const node = await setUp(t);
-  const gone = numbered(`gone ${'x'.repeat(1000)}`, 0, 8000);
+  const text = `gone ${'x'.repeat(1000)}`;
+  const gone = numbered(text, 0, 8000);
   node.files.write('shop_gone', gone);
   node.files.write('shop_web', numbered('web', 0, 100));
   await node.start('opentelemetry', { isCutOff: true });
@@ -136,11 +149,11 @@ test('a backlog with a deleted pod is stored once, also if the import is killed'
   while (!(await hasBatch())) await sleep(5, null, t);
   await node.stop('SIGKILL');
   await node.start('builtin');
-  await assertOnce(node, 'web', 200);
-  assert.deepEqual(await node.storedUpTo('gone', gone.at(-1)), gone);
+  await assertStored(node, 'web', 200, 100);
+  await assertStored(node, 'gone', gone.length, 1000, text);
 });
 
-test('the lines that only the reader `first` has sent or queued are stored once', async (t) => {
+test('the lines that only the reader `first` has sent or queued are stored', async (t) => {
   const node = await setUp(t);
   node.files.write('shop_web', numbered('web', 0, 100));
   await node.start('opentelemetry');
@@ -162,9 +175,9 @@ test('the lines that only the reader `first` has sent or queued are stored once'
   node.files.write('shop_web', numbered('web', 300, 400));
 
   await node.start('builtin');
-  await assertOnce(node, 'web', 400);
-  await assertOnce(node, 'long', 3000);
-  await assertOnce(node, 'job', 100);
+  await assertStored(node, 'web', 400, 300);
+  await assertStored(node, 'long', 3000, 1000);
+  await assertStored(node, 'job', 100);
 });
 
 test('a damaged state gives a warning, and the files are read from the start', async (t) => {
@@ -175,7 +188,7 @@ test('a damaged state gives a warning, and the files are read from the start', a
   await node.stop();
   await truncate(join(node.directory, 'state/node-1/exporter_otlp_http_pods_logs'), 8192);
   await node.start('builtin');
-  await assertOnce(node, 'web', 100);
+  await assertStored(node, 'web', 100);
   assert.match(
     node.output(),
     /exporter_otlp_http_pods_logs: it is too short.*cannot use the OpenTelemetry Collector's state/,
@@ -193,7 +206,7 @@ test('a rollback and a second upgrade lose no line, also of the built-in queue',
 
   files.write('shop_web', numbered('web', 2100, 2200));
   await node.start('builtin');
-  await assertOnce(node, 'web', 2200);
+  await assertStored(node, 'web', 2200, 1000);
   await node.stop();
   await node.start('builtin', { isCutOff: true });
   files.write('shop_job', numbered('job', 0, 100));
@@ -209,10 +222,10 @@ test('a rollback and a second upgrade lose no line, also of the built-in queue',
 
   files.write('shop_web', numbered('web', 2300, 2400));
   await node.start('builtin');
-  await assertOnce(node, 'job', 100);
+  await assertStored(node, 'job', 100);
   // The Collector has continued from its own positions.
-  const expected = [...numbered('web', 0, 2200), ...numbered('web', 2100, 2400)];
-  assert.deepEqual(await node.storedUpTo('web', 'web 2399'), expected);
+  const expected = [...numbered('web', 2100, 2200), ...numbered('web', 2100, 2400)];
+  assert.deepEqual((await node.storedUpTo('web', 'web 2399')).slice(2100 + 1000), expected);
 });
 
 test('masks, namespace filters and the opt-out annotation apply from the first line', async (t) => {
@@ -237,7 +250,7 @@ test('masks, namespace filters and the opt-out annotation apply from the first l
   await node.storedUpTo('web', 'read password=***');
   write('shop_web', 'last');
   assert.deepEqual(await node.storedUpTo('web', 'last'), [
-    'queued password=***',
+    ...Array(READERS).fill('queued password=***'),
     'read password=***',
     'last',
   ]);

@@ -3,7 +3,6 @@
 import assert from 'node:assert/strict';
 import { readdir, readFile } from 'node:fs/promises';
 import { test } from 'node:test';
-import { IS_BUILTIN } from '../support/collector-pod.ts';
 import { sharedConsul } from '../support/consul.ts';
 import { eventually } from '../support/eventually.ts';
 import { allWritten, linesOf, numbered, setUp, TIME, textOf, timeAt, written } from './collector-node.ts';
@@ -12,13 +11,9 @@ import { allWritten, linesOf, numbered, setUp, TIME, textOf, timeAt, written } f
 const TRACES = 'test/fixtures/traces';
 const CRASH = /^(?:Traceback| +\+ Exception Group)/;
 const STOPPED = 'INFO stopped';
-/** Two operators each hold a record until the next one comes. */
+/** The collector holds a record until the next one comes. */
 const LAST_LINES = [STOPPED, STOPPED, STOPPED];
 const consul = sharedConsul();
-
-/** The timers count from the read, and a busy machine can take longer than any of them for so many lines. */
-const withoutTimers = (config: string): string =>
-  config.replaceAll(/(?<=force_flush_period: )[1-9]\w+/g, '1h');
 
 /** The records of each pod. An uncaught exception ends its container's file. */
 async function programs(): Promise<Map<string, string[]>> {
@@ -42,7 +37,7 @@ const storedBeforeStop = (node, pod: string, records: string[]) =>
   });
 
 test('stack traces join their error, and other lines stay apart', async (t) => {
-  const node = await setUp(t, consul().urls, { multiline: true }, {}, withoutTimers);
+  const node = await setUp(t, consul().urls, { multiline: true });
   const expected = await programs();
   const order = { id: 7, 'sent to': ['a b', { at: null }], items: [1, 2], paid: true };
   expected.set('plain', ['one', ' INFO indented', ' INFO again', 'main.run(fast)', 'Error: of its own']);
@@ -72,10 +67,7 @@ test('stack traces join their error, and other lines stay apart', async (t) => {
     for (const [pod, records] of expected)
       await t.test(`${pod}, ${way}`, async () => {
         const stored = await storedBeforeStop(node, `${way}-${pod}`, records);
-        // In the OpenTelemetry Collector, a crash loses its place if more lines follow in its batch, as LAST_LINES do.
-        if (!IS_BUILTIN && CRASH.test(records.at(-1)))
-          assert.deepEqual(stored.toSorted(), records.toSorted());
-        else assert.deepEqual(stored, records);
+        assert.deepEqual(stored, records);
       });
   assert.equal((await node.search('pods', 'pod:=mixed-python level:error KeyError')).length, 3);
   assert.equal((await storedBeforeStop(node, 'endless', endless)).length, 3, 'a long trace is divided');
@@ -84,11 +76,10 @@ test('stack traces join their error, and other lines stay apart', async (t) => {
 test('a trace that ends its file is whole, but joins neither JSON nor an earlier line', async (t) => {
   const node = await setUp(t, consul().urls, { multiline: true });
   const ends = [...(await programs())].map(([pod, records]) => [pod, records.slice(-1)] as const);
-  // The Collector tells files apart by their first bytes.
-  for (const [at, [pod, records]] of ends.entries())
+  for (const [pod, records] of ends)
     await node.write(
       `shop_${pod}`,
-      linesOf(records).flatMap((line) => written(line, 'stderr', timeAt(at))),
+      linesOf(records).flatMap((line) => written(line, 'stderr')),
     );
   const late = [
     'WARN slow',

@@ -41,9 +41,7 @@ test('`npm test` is a tier by itself, and needs only Node', () => {
 
 test('only the models of search run twice, in a short and a long form', () => {
   for (const tier of ['landing', 'release']) {
-    // That suite runs files of `shippers` with the other collector.
-    const runs = runsOf(tier).filter(({ suite }) => suite !== 'opentelemetry');
-    const twice = filesIn(runs).filter((file, at, files) => files.indexOf(file) !== at);
+    const twice = filesIn(runsOf(tier)).filter((file, at, files) => files.indexOf(file) !== at);
     assert.deepEqual(twice.sort(), globSync(SEARCH_MODELS).sort());
   }
 });

@@ -1,4 +1,4 @@
-// One pod floods its node, beside quiet pods and short Jobs. Each collector gets its own run, because a flood takes a whole core.
+// One pod floods its node, beside quiet pods and short Jobs.
 import { createReadStream, createWriteStream } from 'node:fs';
 import { rename, rm, stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
@@ -7,11 +7,11 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { createGzip } from 'node:zlib';
 import { eventually } from '../../../support/eventually.ts';
 import { peakMiB } from '../../usage.ts';
-import { type Kind, marked, type NodeFiles, nodeFiles, startSide } from './sides.ts';
+import { marked, type NodeFiles, nodeFiles, startSide } from './sides.ts';
 
 export const FLOOD_LINES_PER_SECOND = 30_000;
 export const QUIET_PODS = 5;
-/** More than the OpenTelemetry Collector's second reader sends. */
+/** What a container has printed before the measurement. */
 export const EARLIER_LINES = 2100;
 export const JOB = { lines: 1500, everyMs: 5000, staysMs: 10_000 };
 /** After the flood, lines may arrive for so many times its length. */
@@ -86,10 +86,10 @@ async function printAll(files: NodeFiles, lines: readonly string[], seconds: num
 }
 
 /** The loggers accept `bytesPerSecond`. */
-export async function flood(kind: Kind, lines: readonly string[], seconds: number, bytesPerSecond: number) {
+export async function flood(lines: readonly string[], seconds: number, bytesPerSecond: number) {
   await using stack = new AsyncDisposableStack();
   const files = await nodeFiles(stack);
-  const { arrivalsMs, pid, lastRequestMs } = await startSide(stack, kind, files, bytesPerSecond);
+  const { arrivalsMs, pid, lastRequestMs } = await startSide(stack, 'built-in', files, bytesPerSecond);
   for (let pod = 0; pod < QUIET_PODS; pod += 1)
     files.print(`quiet-${pod}`, [...Array(EARLIER_LINES).fill(`{"pod":${pod}}`), marked(`earlier-${pod}`)]);
   await eventually('the earlier lines are sent', async () => arrivalsMs.size === QUIET_PODS, 120_000);

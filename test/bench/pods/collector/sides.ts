@@ -16,10 +16,10 @@ import { eventually } from '../../../support/eventually.ts';
 import { chartDirectory, render } from '../../../support/tools.ts';
 import { built, imageEnvironment } from '../../rig.ts';
 
-export const KINDS = ['built-in', 'OpenTelemetry', 'minimal'] as const;
+export const KINDS = ['built-in', 'minimal'] as const;
 export type Kind = (typeof KINDS)[number];
 
-/** Parses the runtime's format and sends batches, with the chart's intervals. It keeps positions and queue in memory. */
+/** An OpenTelemetry Collector that parses the runtime's format and sends batches, with our intervals. It keeps its state in memory. */
 const MINIMAL = `
 receivers:
   file_log: {include: ["/var/log/pods/*/*/*.log"], start_at: beginning, poll_interval: 500ms, include_file_path: true, operators: [{type: container}]}
@@ -52,29 +52,27 @@ export async function nodeFiles(stack: AsyncDisposableStack) {
 
 export type NodeFiles = Awaited<ReturnType<typeof nodeFiles>>;
 
+const metadata = { name: 'distributed-logger-collector' };
+const MINIMAL_OBJECTS = [
+  { kind: 'ConfigMap', metadata, data: { 'config.yaml': MINIMAL } },
+  {
+    kind: 'DaemonSet',
+    metadata,
+    spec: { template: { spec: { containers: [{ args: ['--config=/config/config.yaml'] }] } } },
+  },
+];
+
 async function podOf(kind: Kind, root: string, api: string) {
+  const directory = await mkdtemp(join(root, 'state-'));
+  const place = { directory, logsDirectory: join(root, 'pods'), api, onOutput: () => {} };
+  if (kind === 'minimal') {
+    const program = process.env.BENCH_COLLECTOR ?? (await buildCollector({ isOptimized: true }));
+    return localPod(MINIMAL_OBJECTS, 'collector', { ...place, program });
+  }
   process.env.PROGRAMS ??= dirname(dirname(built()));
   const { collector } = parse(readFileSync(join(chartDirectory, 'values-pods.yaml'), 'utf8'));
-  const builtin = kind === 'built-in';
-  const pod = await localPod(
-    await render({ values: { collector: { ...collector, builtin } } }),
-    'collector',
-    {
-      directory: await mkdtemp(join(root, 'state-')),
-      logsDirectory: join(root, 'pods'),
-      api,
-      environment: builtin ? imageEnvironment('.') : {},
-      editYaml: (yaml) => (kind === 'minimal' ? MINIMAL : yaml),
-      program: process.env.BENCH_COLLECTOR ?? (await buildCollector({ isOptimized: true })),
-      onOutput: () => {},
-    },
-  );
-  if (kind === 'minimal') {
-    // Without the chart's feature gates and its settings for Go.
-    const { words } = pod.commands.get('collector');
-    pod.commands.set('collector', { words: words.slice(0, 2), env: {} });
-  }
-  return pod;
+  const objects = await render({ values: { collector } });
+  return localPod(objects, 'collector', { ...place, environment: imageEnvironment('.') });
 }
 
 /** The server accepts so many bytes a second, counted before compression. */

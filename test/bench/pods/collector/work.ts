@@ -1,4 +1,4 @@
-// The cost and the fairness of both collectors of values-pods.yaml. For their cost, they and a minimal OpenTelemetry Collector read the same
+// The cost and the fairness of the collector of values-pods.yaml. For its cost, it and a minimal OpenTelemetry Collector read the same
 // files at the same time, so that a busy machine slows them alike.
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -129,11 +129,10 @@ export async function collector(options: TextOptions, seconds: number) {
   const cost = await costs(lines, seconds);
   const idles: Awaited<ReturnType<typeof idle>>[] = [];
   for (const containers of IDLE_CONTAINERS) idles.push(await idle(containers, seconds));
-  const floods = { fast: [], slow: [] } as Record<'fast' | 'slow', Awaited<ReturnType<typeof flood>>[]>;
-  for (const kind of ['built-in', 'OpenTelemetry'] as const) {
-    floods.fast.push(await flood(kind, lines, seconds, Infinity));
-    floods.slow.push(await flood(kind, lines, seconds, SLOW_BYTES_PER_SECOND));
-  }
+  const floods = {
+    fast: [await flood(lines, seconds, Infinity)],
+    slow: [await flood(lines, seconds, SLOW_BYTES_PER_SECOND)],
+  };
   return {
     build: process.env.BENCH_COLLECTOR ? 'the build in BENCH_COLLECTOR' : 'an optimized build',
     text: textName(options),
@@ -157,7 +156,7 @@ function row<Result>(
 
 export function collectorReport(run: Awaited<ReturnType<typeof collector>>): Report {
   const { cost, idles, floods } = run;
-  const [, openTelemetry, minimal] = cost;
+  const [, minimal] = cost;
   const quiet = `${QUIET_LINES_PER_SECOND} lines a second`;
   const floodRows = Object.entries(floods).flatMap(([loggers, results]) => [
     row(
@@ -181,12 +180,6 @@ export function collectorReport(run: Awaited<ReturnType<typeof collector>>): Rep
       row('the same ÷ minimal', cost, (one) => one.burstMicros / minimal.burstMicros, 'at most 1.5'),
       row('lines that all contain a secret, µs a line', cost, (one) => one.secretMicros),
       row(`${quiet}, millicores`, cost, (one) => one.quietMillicores),
-      row(
-        'the same ÷ OpenTelemetry',
-        cost,
-        (one) => one.quietMillicores / openTelemetry.quietMillicores,
-        'at most 0.3',
-      ),
       row('10 GB a day, millicores', cost, (one) => one.busyMillicores),
       row('peak memory in these, MiB', cost, (one) => one.peakMiB),
       ...IDLE_CONTAINERS.flatMap((count, at) => [
@@ -196,7 +189,7 @@ export function collectorReport(run: Awaited<ReturnType<typeof collector>>): Rep
       ...floodRows,
     ],
     method:
-      `One run without pod labels, with ${run.build} of the OpenTelemetry Collector. The minimal one only parses the runtime's format and exports. ` +
+      `One run without pod labels, with ${run.build} of the OpenTelemetry Collector, which only parses the runtime's format and exports. ` +
       `${CONTAINERS} containers print ${run.text} with ${shown(run.lineBytes)} bytes a line: a burst of ${shown(run.megabytes)} MB, and each rate for ${run.seconds} s. ` +
       `In the flood, one pod prints ${shown(FLOOD_LINES_PER_SECOND)} lines a second for as long, beside ${QUIET_PODS} quiet pods, and Jobs that print ${shown(JOB.lines)} lines and are deleted ${JOB.staysMs / 1000} s later. ` +
       `Lines count if they arrive within another ${JOB.staysMs / 1000 + PATIENCE * run.seconds} s. Slow loggers accept ${SLOW_BYTES_PER_SECOND / 1e6} MB a second.`,
