@@ -176,7 +176,6 @@ go to stderr. With \`--json\`, each line of output is one JSON object:
 | \`kafka check\` | \`{"topic", "leader", "security", "nodes"}\`; a node has \`node\`, \`address\` and \`problem\`, which is null if clients can use it |
 | \`kafka forward\` | \`{"address"}\`, once it listens |
 | \`backup\` | \`{"url", "timestamp"}\` |
-| \`raise-format\` | \`{"level"}\` |
 | \`transfer\`, \`give-up\`, \`rebuild\` | \`{"epoch", "leader"}\`, once the new leader has taken over |
 | \`produce\` | \`{"offset", "count", "epoch"}\` for each acknowledged record |
 | \`tail\` | rows as in the API: \`{"offset", "timestamp", "epoch", "key"?, "value", "headers"?}\` |
@@ -201,7 +200,6 @@ With \`--json\`, they describe their effects only when they ask for confirmation
 | \`members remove\` | reports that the logger is not a member, removes the other named loggers, and exits with 0 | the same |
 | \`give-up\` | \`not-in-doubt\` | \`leader-present\` |
 | \`rebuild\` | \`no-such-member\` | \`leader-present\` |
-| \`raise-format\` | \`version-too-old\` for an unknown level | changes nothing |
 | \`restore\` | fails unless the path is the data directory of a stopped logger | gives the directory another new uid |
 | \`restore --from\` | fails for a wrong URL, and creates no directory | asks for confirmation only if the source is different |
 | \`bucket export --take-over\` | fails if there is no such backup or table | changes nothing |
