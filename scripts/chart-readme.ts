@@ -44,7 +44,7 @@ volumes, and [the installation guide](../../docs/how-to/install.md#uninstall) sa
 | collect metrics and get alerts (\`monitoring.enabled\`, \`monitoring.rules.enabled\`) | [monitor](../../docs/how-to/monitor.md) |
 | delete old records | [retention](../../docs/how-to/retention.md) |
 | change volumes or the number of loggers | [resize](../../docs/how-to/install.md#resize) |
-| upgrade | [upgrade](../../docs/how-to/upgrade.md) |
+| upgrade (\`helm upgrade --reset-then-reuse-values\`) | [upgrade](../../docs/how-to/upgrade.md) |
 | set an environment variable that has no chart value (\`logger.extraEnv\`, \`producer.extraEnv\`) | [configuration](../../docs/reference/configuration.md) |
 
 ## Examples

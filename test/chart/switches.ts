@@ -264,7 +264,7 @@ export const SWITCHES: Readonly<Record<string, Switch>> = {
       ]),
     ],
   },
-  'api.audit': { value: true, line: 'DLOG_AUDIT: "true"', changes: [LOGGERS, SETTINGS] },
+  'api.audit': { value: true, line: 'DLOG_AUDIT: "true"', changes: [TOPICS, LOGGERS, SETTINGS] },
   'api.tls.secretName': {
     value: 'api',
     line: 'DLOG_API_TLS_CERT_FILE: /secrets/api-tls/tls.crt',

@@ -62,6 +62,7 @@ spec:
               app.kubernetes.io/component: consul
       initContainers:
         # The kubelet would create the folder for /tmp as root, which leaves it read-only on volumes that ignore fsGroup, such as NFS.
+        # Stored data: the volume of an earlier release may have such a folder.
         - name: create-tmp
           image: hashicorp/consul:1.22.7
           imagePullPolicy: IfNotPresent

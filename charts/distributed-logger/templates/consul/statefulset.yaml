@@ -53,6 +53,7 @@ spec:
       {{- include "distributed-logger.podSettings" (list . "consul" .Values.consul .Values.consul.podSecurityContext) | nindent 6 }}
       initContainers:
         # The kubelet would create the folder for /tmp as root, which leaves it read-only on volumes that ignore fsGroup, such as NFS.
+        # Stored data: the volume of an earlier release may have such a folder.
         - name: create-tmp
           image: {{ include "distributed-logger.imageOf" (list . .Values.consul.image "") }}
           imagePullPolicy: {{ .Values.consul.image.pullPolicy }}
