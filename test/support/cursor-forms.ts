@@ -1,4 +1,4 @@
-// A cursor of each form, with the text that 0.7.0 gives it. Programs store cursors, so these texts never change.
+// A cursor of each form, with the text that 0.11.0 gives it. Programs store cursors, so these texts never change.
 import { topicTagOf } from '../../src/search/index.ts';
 
 const ONE = { scope: { topicId: 'id' }, offsets: new Map([[topicTagOf('id'), [7, 0]]]) };
@@ -35,11 +35,6 @@ export const CURSOR_FORMS = [
     ...SEVERAL,
     byTime: { after: null },
   }),
-  form(
-    'by time, without nanoseconds',
-    'oqjbphi-5-0_26yivpvpy4-14_o7vl0xika-7-0.-mubbs7w4-mubbs7w5-o7vl0xika-1-6',
-    { ...SEVERAL, byTime: sortKeyOf(-1) },
-  ),
   form(
     'by time, with nanoseconds',
     'o10d80v5-5-0_26yivpvpy4-14_o7vl0xika-7-0_0-0.-mubbs7w4-mubbs7w5-o7vl0xika-1-6',

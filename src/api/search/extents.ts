@@ -29,7 +29,7 @@ export interface Extents {
   readonly beginning: Beginning | null;
 }
 
-/** A cursor lists up to so many partitions, in the form that 0.5.0 reads. That release cannot have more. */
+/** A cursor lists up to so many partitions, which fit into a URL. With more, it has a mark. */
 export const LISTED_MAX = 511;
 
 /** A topic that only a prefix selects may be deleted during the search, which goes on without it. */

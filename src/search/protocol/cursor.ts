@@ -2,16 +2,16 @@
 //
 // Its numbers are in base 36: the order, a check, `-SINCE-UNTIL`, and `-POSITION` for each partition. In a search of several topics,
 // `_TAG` stands before the positions of each. A search by time adds `.` and the numbers of its sort key. The key's nanoseconds
-// come before that as `_0-NANOS`, which older loggers ignore as the position of a deleted topic. After an early page, `-STAGE` follows them.
+// come before that as `_0-NANOS`. After an early page, `-STAGE` follows them.
 //
 // Thousands of topics do not fit into a URL. Their cursor has `-MARK` after the period, and lists only those that the mark does not
-// describe. Its order is a capital letter, so that older loggers refuse it.
+// describe. Its order is a capital letter.
 //
-// A live tail's beginning comes after the period and the mark, as `-TIME` and a `-DIGEST` for each tie. Older loggers ignore it there.
+// A live tail's beginning comes after the period and the mark, as `-TIME` and a `-DIGEST` for each tie.
 import { hash } from 'node:crypto';
 import { crc32c } from '@node-rs/crc32';
 import { LoggerError } from '../../errors.ts';
-import { NO_NANOS, type Period, type SortKey } from './types.ts';
+import type { Period, SortKey } from './types.ts';
 
 /** The log time at which a live tail began. */
 export interface Beginning {
@@ -70,7 +70,7 @@ function sortKeyText({ after, stage }: NonNullable<Cursor['byTime']>): string {
   if (after === null) return '.';
   const [timeMs, nanos, ...stored] = after;
   const added = stage === undefined ? [nanos] : [nanos, STAGES.indexOf(stage)];
-  return `${nanos === NO_NANOS ? '' : `_${NANOS_TAG}${textOf(added)}`}.${textOf([timeMs, ...stored])}`;
+  return `_${NANOS_TAG}${textOf(added)}.${textOf([timeMs, ...stored])}`;
 }
 
 /** An event stream needs a cursor for each row, in which one of perhaps hundreds of topics has moved. */
@@ -127,10 +127,15 @@ export function decodeCursor(scope: CursorScope, text: string): Cursor {
     throw new LoggerError('invalid-request', 'the cursor is damaged, or is not from a search of this topic');
   const [sinceMs = 0, until = OPEN, ...afterPeriod] = numbersIn(start);
   const parts = topics.split('_').slice(1).map(numbersIn);
-  const [, nanos = NO_NANOS, stageAt = 0] = parts.find(([tag]) => tag === NANOS_TAG) ?? [];
+  const [, nanos, stageAt = 0] = parts.find(([tag]) => tag === NANOS_TAG) ?? [];
   const stage = STAGES[stageAt];
   const tagged = parts.filter(([tag]) => tag !== NANOS_TAG);
   const [timeMs, ...stored] = numbersIn(sortKey ?? '');
+  if (timeMs !== undefined && nanos === undefined)
+    throw new LoggerError(
+      'invalid-request',
+      'the cursor is from a version that is too old: begin the search again',
+    );
   const after = timeMs === undefined ? null : ([timeMs, nanos, ...stored] as unknown as SortKey);
   return {
     isBackward: order.toLowerCase() === 'n',

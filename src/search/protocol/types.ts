@@ -73,16 +73,13 @@ export const HISTORY_MS = 24 * 60 * 60_000;
 /** A record's place in the order by time. These are compared in turn, so equal times keep the stored order. */
 export type SortKey = readonly [
   timeMs: number,
-  /** Within that millisecond, or NO_NANOS. */
+  /** Within that millisecond. */
   nanos: number,
   logMs: number,
   topicTag: number,
   partition: number,
   offset: number,
 ];
-
-/** In a cursor of release 0.4.0 or earlier, which sorted by whole milliseconds. The rest of its millisecond keeps that order. */
-export const NO_NANOS = -1;
 
 export interface RowFormat {
   readonly withFields: boolean;

@@ -13,7 +13,6 @@ import {
   AHEAD_MS_MAX,
   type Collector,
   type Hit,
-  NO_NANOS,
   type OutputOf,
   type SearchRequest,
   SHORT_AHEAD_MS,
@@ -70,8 +69,6 @@ export class TimeSearch implements Collector {
   readonly #hitOf: HitMaker;
   /** 1 for the oldest first, -1 for the newest. */
   readonly #sign: number;
-  /** The millisecond that an older logger has begun to send in stored order. */
-  readonly #begunMs: number | null;
   /** See `WalkParts`. */
   readonly #hurryAtMs: number | undefined;
   #mayHaveSkipped = false;
@@ -103,7 +100,6 @@ export class TimeSearch implements Collector {
     this.#hurryAtMs = partitions[0]?.hurryAtMs;
     this.#left = output.limit;
     this.#after = output.after;
-    this.#begunMs = output.after?.[1] === NO_NANOS ? output.after[0] : null;
     this.#beginPass();
     // One more than the limit, which shows that the search is not complete.
     if (output.limit <= CUTOFF_ROWS_MAX)
@@ -273,7 +269,7 @@ export class TimeSearch implements Collector {
         const { topicTag, partition } = range;
         const sortKey: SortKey = [
           entry.timeMs,
-          entry.timeMs === this.#begunMs ? NO_NANOS : nanosInMs(entry),
+          nanosInMs(entry),
           records.logMsAt(recordIndex),
           topicTag,
           partition.index,
@@ -335,7 +331,7 @@ export class TimeSearch implements Collector {
       // The next round begins at the cursor, so it must not pass the start of this one.
       const { isBackward, sinceMs } = this.#request;
       const edgeMs = isBackward ? Math.max(next.boundMs + 1, sinceMs) : next.boundMs;
-      const edge: SortKey = [edgeMs, edgeMs === this.#begunMs ? NO_NANOS : 0, 0, 0, 0, 0];
+      const edge: SortKey = [edgeMs, 0, 0, 0, 0, 0];
       if (this.#after === null || this.#precedes(this.#after, edge)) this.#after = edge;
     }
     this.#narrow();

@@ -10,6 +10,14 @@ for (const { name, scope, text, cursor } of CURSOR_FORMS)
     assert.deepEqual(decodeCursor(scope, text), cursor);
   });
 
+it('a cursor by time without nanoseconds, as 0.4.0 gave it, is refused', () => {
+  const text = 'oqjbphi-5-0_26yivpvpy4-14_o7vl0xika-7-0.-mubbs7w4-mubbs7w5-o7vl0xika-1-6';
+  assert.throws(() => decodeCursor({ patterns: ['audit', 'pods*'] }, text), {
+    code: 'invalid-request',
+    message: /too old/,
+  });
+});
+
 it('a cursor of several topics comes back whole, and is refused if a character changes', () => {
   const number = fc.maxSafeNat().map((one) => Math.max(0, one - 1));
   const cursors = fc.record(
@@ -34,12 +42,7 @@ it('a cursor of several topics comes back whole, and is refused if a character c
         },
         { noNullPrototype: true },
       ),
-      byTime: fc.constantFrom(
-        undefined,
-        { after: null },
-        { after: [1, 0, 2, 3, 4, 5] },
-        { after: [1, -1, 2, 3, 4, 5] },
-      ),
+      byTime: fc.constantFrom(undefined, { after: null }, { after: [1, 0, 2, 3, 4, 5] }),
     },
     { noNullPrototype: true },
   );

@@ -8,7 +8,7 @@ import { nanosInMs } from '../../../src/search/fields/nanos.ts';
 import { entryOf } from '../../../src/search/fields/parse.ts';
 import { labelField, streamLabelsOf } from '../../../src/search/fields/source.ts';
 import { queryOf } from '../../../src/search/filter/query.ts';
-import { decodeCursor, encodeCursor } from '../../../src/search/index.ts';
+import { decodeCursor } from '../../../src/search/index.ts';
 import { indexed } from '../../support/search-block.ts';
 import { loggerOf, RUNS } from '../../support/search-engine.ts';
 import { line, ModelTopic, query, START_MS, sizes } from '../../support/search-model.ts';
@@ -370,19 +370,6 @@ describe('the order by time', () => {
     assert.deepEqual(await pages(logger, { isBackward: false }), [1, 3, 2, 0, 5, 4]);
     await logger.index();
     assert.deepEqual(await pages(logger, { isBackward: true }), [4, 5, 0, 2, 3, 1]);
-  });
-
-  it('ends in stored order the millisecond of a cursor of 0.4.0, and writes cursors that it accepts', async () => {
-    using logger = loggerOf(topicOf(inputs));
-    await logger.index();
-    const output = { kind: 'rows-by-time', limit: 1, after: null };
-    const { cursor } = await logger.search({ query: '', isBackward: false, output });
-    assert.match(cursor, /^o\w+(-\w+){3}_0-2s\.(-\w+){5}$/);
-    // That release has sent the offsets 0 and 1 when its cursor has this key.
-    const { byTime, ...rest } = decodeCursor(logger.scope, cursor);
-    const released = encodeCursor(logger.scope, { ...rest, byTime: { after: byTime.after.with(1, -1) } });
-    assert.match(released, /^o\w+(-\w+){3}\.(-\w+){5}$/);
-    assert.deepEqual(await pages(logger, decodeCursor(logger.scope, released)), [2, 3, 5, 4]);
   });
 
   it('reads the fraction of any spelling, and only of the time that counts', () => {
