@@ -246,7 +246,6 @@ export class Bucket implements OldRecords {
       !this.#isOwn(state) ||
       state.progress !== undefined ||
       state.savedBelow < (this.#parts.wantedBelow?.() ?? 0) ||
-      state.savedBelow < (erasureIn(log.tables.committed)?.retiredBelow ?? 0) ||
       state.url !== settings.url ||
       // Otherwise an idle log could lose all its owners, one volume after another.
       replicated.members.some(({ uid }) => !state.owners.includes(uid)) ||

@@ -156,7 +156,7 @@ function deletionsOf(log: DurableLog, name: string, scope: ErasureScope, earlier
   );
   const deleted = [...byId.values()].sort((one, other) => one.createdAt - other.createdAt).slice(-TOPICS_MAX);
   if (scope.deleted) return { deleted, at: committed.named(name)?.createdAt ?? log.end };
-  // Version 0.6.0 also set `at` for a topic that was only trimmed.
+  // Stored data: 0.6.0 also set `at` for a topic that was only trimmed.
   const wasMeant =
     earlier !== undefined && (earlier.spans !== undefined || Object.keys(earlier.starts).length === 0);
   return { deleted, at: wasMeant ? earlier.at : 0 };
@@ -169,11 +169,11 @@ export function outcomeOf(erasure: Erasure, hasBucket: boolean): 'running' | 'fa
   return remaining?.length || hasSkippedTombstones(erasure) ? 'failed' : 'done';
 }
 
-/** True if a leader of 0.6.0 has taken a step of an erasure that needs a later one. */
+/** Stored data: a leader of 0.6.0 ignored the tombstones of an erasure that a later version had requested. */
 export const hasSkippedTombstones = (erasure: Erasure): boolean =>
   erasure.below !== undefined && !erasure.hasAppliedTombstones && hasTombstones(erasure);
 
-export const hasTombstones = (erasure: Erasure): boolean =>
+const hasTombstones = (erasure: Erasure): boolean =>
   requestedIn(erasure).some(({ tombstones = {} }) => Object.keys(tombstones).length > 0);
 
 /** The topics for the request with this id. It takes over those of an erasure that still runs. */

@@ -5,35 +5,25 @@ import type { ErasurePlan, ErasureScope, ErasureState } from '../contract/index.
 import { LoggerError } from '../errors.ts';
 import {
   BEGIN_PACKS,
-  type Erasure,
   erasureIn,
   FORMAT,
   isSetAside,
   LOG_DIRECTORY,
-  needsRetiring,
   noteErasure,
   requestedIn,
-  withRetiredStarts,
 } from '../log/index.ts';
 import type { Searches } from '../search/index.ts';
 import type { LoggerService } from '../service/index.ts';
 import type { Cluster, LoggerContext } from './cluster.ts';
-import {
-  hasSkippedTombstones,
-  hasTombstones,
-  outcomeOf,
-  requestFor,
-  topicsAfter,
-} from './erasure-request.ts';
+import { hasSkippedTombstones, outcomeOf, requestFor, topicsAfter } from './erasure-request.ts';
 import type { Storage } from './storage.ts';
 
 /** Has the id of the last erasure on this volume, which spares a log that is set aside later. */
 const ERASED_FILE = 'erased';
 const NEEDS_PACKS = `erasing needs format ${FORMAT.packs} and does not raise it: a retention.ms for any topic does`;
 const IS_DOWN = 'is down, and erases its volume when it returns';
-const IS_SILENT = 'does not answer. Before 0.6.0, a logger keeps its index and quarantine until its upgrade';
-const KEEPS_KEYS =
-  'does not answer. Before 0.7.0, a logger keeps deleted keys in its index until its upgrade';
+const IS_SILENT = 'does not answer';
+/** Stored data: see `hasSkippedTombstones`. */
 const WAS_SKIPPED = 'a leader before 0.7.0 has left the records that tombstones deleted: erase again';
 
 interface EraserParts extends Pick<Cluster, 'replicated' | 'transport'> {
@@ -127,17 +117,14 @@ export class Eraser {
     const topic = erasure?.topics.findLast((one) => one.name === (name ?? one.name));
     if (erasure === undefined || topic === undefined)
       return { topic: null, below: [], pending: [], remaining: [] };
-    const { remaining: inBucket, retiredBelow = 0 } = erasure;
-    const { pending, silent } = await this.#askMembers(erasure);
+    const { remaining: inBucket } = erasure;
+    const { pending, silent } = await this.#askMembers(erasure.id);
     const remaining = [
       ...(inBucket ?? []),
       ...(hasSkippedTombstones(erasure) ? [WAS_SKIPPED] : []),
       ...silent,
     ];
-    const { bucket } = committed;
-    const isRetiring = needsRetiring(erasure) && silent.length === 0;
-    if (bucket !== null && (inBucket === undefined || isRetiring || bucket.savedBelow < retiredBelow))
-      pending.push('the bucket');
+    if (committed.bucket !== null && inBucket === undefined) pending.push('the bucket');
     pending.sort();
     // The volumes keep their old segments until the bucket has a backup without the erased records.
     const obstacle = this.#outage ?? storage.cleaner.erasureDamage;
@@ -147,42 +134,24 @@ export class Eraser {
   }
 
   /** The ids of the loggers that are still erasing, and a sentence for each that does not answer. */
-  async #askMembers(erasure: Erasure): Promise<{ pending: string[]; silent: string[] }> {
+  async #askMembers(id: number): Promise<{ pending: string[]; silent: string[] }> {
     const { context, replicated, transport, searches } = this.#parts;
-    const { id } = erasure;
     const pending: string[] = [];
     const silent: string[] = [];
     const connected = transport.connectedIds();
-    const call = hasTombstones(erasure) ? 'has-erased-keys' : 'has-erased';
-    const silence = hasTombstones(erasure) ? KEEPS_KEYS : IS_SILENT;
     const ask = async (peer: string): Promise<void> => {
       // A new leader has cleaned its volume as a follower, but not yet the index in the bucket.
       const reply =
         peer === context.config.id
           ? id === this.#cleanedId && searches.hasErased(id)
-          : transport.calls.call(peer, call, { id });
+          : transport.calls.call(peer, 'has-erased', { id });
       const isDone = await Promise.resolve(reply).catch(() => null);
-      if (isDone === null) silent.push(`${peer} ${connected.includes(peer) ? silence : IS_DOWN}`);
+      if (isDone === null) silent.push(`${peer} ${connected.includes(peer) ? IS_SILENT : IS_DOWN}`);
       else if (!isDone) pending.push(peer);
     };
     await Promise.all(Array.from(new Set([...replicated.members.map((one) => one.id), ...connected]), ask));
     return { pending, silent };
   }
-
-  /** The leader's last step, once the bucket and all members are done. See `withRetiredStarts`. */
-  readonly retireStarts = async (): Promise<void> => {
-    const { replicated, storage } = this.#parts;
-    const log = this.#log;
-    const erasure = erasureIn(log.tables.committed);
-    if (replicated.role.kind !== 'leader' || erasure?.remaining === undefined || !needsRetiring(erasure))
-      return;
-    const { pending, silent } = await this.#askMembers(erasure);
-    if (pending.length + silent.length > 0 || erasureIn(log.tables.atEnd)?.id !== erasure.id) return;
-    // The progress overrides the fields of its request, in every release.
-    const progress = { ...erasure, topics: erasure.topics.map(withRetiredStarts) };
-    await storage.appends.command(noteErasure('progress', progress));
-    await storage.appends.command(noteErasure('progress', { ...progress, retiredBelow: log.end }));
-  };
 
   /** Deletes the logs that were set aside, but only once this logger's own log is current and has lost its old segments. */
   readonly cleanVolume = async (): Promise<void> => {

@@ -8,7 +8,7 @@ type Transport = Pick<WireTransport, 'calls' | 'connectedIds'>;
 
 /** A larger block is built from its records. Usual ones have about 1 MiB. */
 const BLOCK_MAX_BYTES = 16 * 1024 * 1024;
-/** A logger before 0.8.0 ignores the call, and the indexer waits for its timeout. So one that has failed is not asked for this long. */
+/** A logger that does not answer makes the indexer wait for the call's timeout. So one that has failed is not asked for this long. */
 const PAUSE_MS = 60_000;
 
 export function blocksFrom(transport: Transport, now = (): number => performance.now()): CopyBlock {

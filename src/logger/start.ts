@@ -363,7 +363,6 @@ async function serve(
   storage.getsLines = (id) => searches.getsLines(id ?? service.topics.default.topicId);
   const eraser = new Eraser({ ...cluster, context, service, searches, storage });
   storage.runner.start({ name: 'Erasure on this volume', everyMs: 1000, work: eraser.cleanVolume });
-  storage.runner.start({ name: 'The end of an erasure', everyMs: 1000, work: eraser.retireStarts });
   const leads = (): boolean => replicated.role.kind === 'leader';
   const nodes = nodesCheck(
     kubernetes.api,

@@ -61,7 +61,7 @@ export interface CallTypes {
   };
   /** The leader asks whether a logger's volume is done with the erasure that has this id. */
   'has-erased': { request: { readonly id: number }; reply: boolean };
-  /** The same for an erasure with tombstones. A logger of 0.6.0 keeps its index then, and does not know this call. */
+  /** The same. A leader of 0.11.0 makes this call for an erasure with tombstones. */
   'has-erased-keys': { request: { readonly id: number }; reply: boolean };
   /** A follower checks that the leader lives, before it names it to a Kafka client. */
   ping: { request: Empty; reply: null };

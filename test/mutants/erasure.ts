@@ -71,9 +71,6 @@ const FAULTS: Faults = {
     logger,
   ],
   'an erasure deletes a quarantine too early': [ERASER, " || replicated.catchUp !== 'current'", '', logger],
-  'a start is retired while a member is down': [ERASER, ' + silent.length > 0', ' > 0', logger],
-  'a start is retired while a member erases': [ERASER, 'pending.length + ', '', logger],
-  'a start is retired before the sweep': [ERASER, 'erasure?.remaining === undefined', '!erasure', logger],
   'an erasure deletes a later quarantine': [ERASER, '!== String(id)) {', "!== 'never') {", logger],
   'an erasure takes the partitions of pods.shop-2 for pods.shop': [
     REQUEST,
@@ -158,12 +155,6 @@ const FAULTS: Faults = {
     ' || isUnderWay',
     '',
     cleaner,
-  ],
-  'an erasure trusts a member of 0.6.0 with tombstones': [
-    ERASER,
-    "? 'has-erased-keys'",
-    "? 'has-erased'",
-    logger,
   ],
   'an erasure takes the value after a tombstone': [
     'src/cleaner/tombstones.ts',

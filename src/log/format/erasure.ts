@@ -1,6 +1,5 @@
-// What the log knows of erasure (docs/internals/storage.md#erasure). It is kept in hidden settings of the default topic, which older
-// loggers replicate without knowing them, so it needs no format level. The progress has its own setting: a late step of one erasure
-// must not overwrite the request for the next.
+// What the log knows of erasure (docs/internals/storage.md#erasure). It is kept in hidden settings of the default topic, so it needs no
+// format level. The progress has its own setting: a late step of one erasure must not overwrite the request for the next.
 
 import { remembered } from '../../lib/bounded-cache.ts';
 import type { DeletedTopic, LogOffset, TopicOffset, TopicSet } from '../types.ts';
@@ -9,15 +8,17 @@ import { type Command, DEFAULT_TOPIC } from './commands.ts';
 import type { TopicSettings } from './topic-settings.ts';
 
 export const ERASURE_SETTINGS = ['erasure.request', 'erasure.progress'];
+/** Stored data: a leader of 0.8.0 to 0.11.0 puts this before the key of a start once the erasure is done, if tables keep rows below it. */
 const RETIRED = 'retired:';
 
-/** All that was ever erased under one name. Version 0.6.0 writes and reads only the first three fields. */
+/** All that was ever erased under one name. */
 export interface ErasedTopic {
   readonly name: string;
   /** Deleted topics with this name that were created below this log offset are erased whole. 0 unless a person asked for that. */
   readonly at: LogOffset;
-  /** The end of the erased offsets, by the id of each partition that existed. The log and its bucket keep no bytes below it. See `withRetiredStarts`. */
+  /** The end of the erased offsets, by the id of each partition that existed. The log and its bucket keep no bytes below it. */
   readonly starts: Readonly<Record<string, TopicOffset>>;
+  // Stored data: 0.6.0 wrote none of the following fields.
   /** The offsets that were trimmed or named, by partition id. Tables keep the others below the start, which only expired. */
   readonly spans?: Readonly<Record<string, readonly OffsetSpan[]>>;
   /** By partition id: the records that tombstones below this offset have deleted are erased. */
@@ -43,12 +44,10 @@ export interface Erasure {
     | undefined;
   /** Set once no erased record is in the log from this offset on. Every logger begins a segment there. */
   readonly below?: LogOffset | undefined;
-  /** Set together with `below`, except by a leader of 0.6.0. */
+  /** Stored data: a leader of 0.6.0 set `below` without this. Later ones set both together. */
   readonly hasAppliedTombstones?: boolean | undefined;
   /** Set once the bucket is swept: the copies that may remain there. */
   readonly remaining?: readonly string[];
-  /** Set once the starts are retired. A backup of the log up to this offset has them so. */
-  readonly retiredBelow?: LogOffset;
 }
 
 const parsed = remembered(({ given }: TopicSettings): Erasure | null => {
@@ -67,34 +66,14 @@ export function erasedBelow(erasure: Erasure | undefined, id: string | null): To
   return Math.max(0, ...erasure.topics.map(({ starts }) => starts[id] ?? starts[retired] ?? 0));
 }
 
-/** Whether tables keep records of this partition below its start. */
-const keepsExpired = ({ spans }: ErasedTopic, id: string): boolean =>
-  spans?.[id]?.some(({ from }) => from > 0) === true;
-
-/** Whether an export of 0.6.0 may still find a start in the log that makes it delete records which only expired. */
-export const needsRetiring = ({ topics, retiredBelow }: Erasure): boolean =>
-  retiredBelow === undefined &&
-  topics.some((topic) => Object.keys(topic.spans ?? {}).some((id) => keepsExpired(topic, id)));
-
-/**
- * An export of 0.6.0 deletes all rows below a start, but loggers up to 0.7.0 need that start in order to erase. So once all have erased,
- * it gets a key that no release looks up. They still report its value.
- */
-export function withRetiredStarts(topic: ErasedTopic): ErasedTopic {
-  const starts = Object.entries(topic.starts).map(([id, start]) => [
-    keepsExpired(topic, id) ? RETIRED + id : id,
-    start,
-  ]);
-  return { ...topic, starts: Object.fromEntries(starts) };
-}
-
 /** The topics that this erasure works on: that of its request, and those of unfinished ones that it has replaced. */
 export const requestedIn = ({ id, topics }: Erasure): ErasedTopic[] =>
   topics.filter((topic) => topic.request === id || topic === topics.at(-1));
 
-/** Has only partitions with erased offsets. Version 0.6.0 erased all offsets below the start. */
+/** Has only partitions with erased offsets. */
 export function spansOf({ spans, starts }: ErasedTopic): NonNullable<ErasedTopic['spans']> {
   if (spans) return spans;
+  // Stored data: 0.6.0 recorded no spans, and erased all offsets below the start.
   const trimmed = Object.entries(starts).filter(([, to]) => to > 0);
   return Object.fromEntries(trimmed.map(([id, to]) => [id, [{ from: 0, to }]]));
 }

@@ -16,7 +16,7 @@ import { batchOf, gzipped } from '../../support/kafka-batches.ts';
 import { KafkaClient } from '../../support/kafka-client.ts';
 import type { LoggerProcess } from '../../support/logger-process.ts';
 import { Loggers } from '../../support/loggers.ts';
-import { release } from '../../support/releases.ts';
+import { lastRelease } from '../../support/releases.ts';
 import { BUCKET, S3Server } from '../../support/s3-server.ts';
 
 const consul = sharedConsul();
@@ -280,27 +280,6 @@ test('a bucket that keeps versions is named, also that of the table', async (t) 
   assert.match(inTable.errors, /leave a copy.*\ndlog: s3:\/\/versioned\/table keeps versions/s);
 });
 
-test('a member of 0.5.0 follows, loses its segments, is named, and erases the rest after its upgrade', async (t) => {
-  const older = await release('1925b556');
-  const cluster = await start(t);
-  const [member] = cluster.loggers.others(await cluster.leader());
-  await member.kill();
-  await member.wipe();
-  member.start(older.logger);
-  await cluster.leader();
-  await leak(cluster);
-  await deleteLeak(cluster);
-  const { code, errors } = await cluster.dlog('erase', 'shop');
-  assert.equal(code, 1);
-  assert.match(errors, new RegExp(`${member.id} does not answer. Before 0.6.0`));
-  await eventually('only its index is left', async () => (await placesOn(member)) === 'search');
-  await assertLiving(member);
-  await member.kill();
-  member.start();
-  await eventually('it has erased', () => existsSync(`${member.dataDir}/erased`));
-  assert.deepEqual(await copiesOn(member), []);
-});
-
 test('mistakes destroy nothing, one command trims and erases, and the table keeps what only expired', async (t) => {
   const url = s3.newUrl();
   const table = s3.newUrl();
@@ -351,14 +330,14 @@ test('mistakes destroy nothing, one command trims and erases, and the table keep
   assert.deepEqual(await stored(), erased, 'a second run deletes no backup');
 });
 
-test('what a tombstone has deleted leaves both indexes and the table, and a member of 0.6.0 is named', async (t) => {
+test('what a tombstone has deleted leaves both indexes and the table, whichever version leads', async (t) => {
   const url = s3.newUrl();
   const table = s3.newUrl();
   const cluster = await start(t, { DLOG_BUCKET_URL: url });
-  const { client, dlog, succeeds, loggers } = cluster;
+  const { client, succeeds, loggers } = cluster;
   const [older] = loggers.others(await cluster.leader());
   await older.kill();
-  older.start((await release('5fe409c4')).logger);
+  older.start((await lastRelease()).logger);
   await cluster.leader();
   await client.createTopic('users', {
     settings: { 'cleanup.policy': 'compact', 'min.compaction.lag.ms': '86400000' },
@@ -382,19 +361,24 @@ test('what a tombstone has deleted leaves both indexes and the table, and a memb
   assert.equal((await copiesAt(table)).length, 1);
 
   await produce(cluster, 'users', [{ key: `user-${LEAK}`, value: null }]);
-  assert.match(
-    (await dlog('erase', 'users', '--table', table)).errors,
-    new RegExp(`dlog: ${older.id} does not answer. Before 0.7.0`),
-  );
+  assert.notEqual((await cluster.leader()).id, older.id);
+  const erased = /^erased the records that tombstones have deleted in users/;
+  assert.match(await succeeds('erase', 'users', '--table', table), erased);
   assert.deepEqual([await copiesAt(url), await copiesAt(table)], [[], []]);
-  await older.kill();
-  older.start();
-  await cluster.leader();
-  assert.match(await succeeds('erase', 'users'), /^erased the records that tombstones have deleted in users/);
   for (const logger of loggers.all) {
     assert.deepEqual(await copiesOn(logger), []);
     assert.deepEqual([await found(logger, SECRET), await found(logger, `order=${LEAK - 1}`)], [false, true]);
   }
+
+  await client.transfer({ to: older.id });
+  await eventually('the last release leads', async () => (await cluster.leader()).id === older.id);
+  await produce(cluster, 'users', [
+    { key: 'late', value: SECRET },
+    { key: 'late', value: null },
+  ]);
+  assert.match(await succeeds('erase', 'users'), erased);
+  assert.deepEqual(await copiesAt(url), []);
+  for (const logger of loggers.all) assert.deepEqual(await copiesOn(logger), []);
 });
 
 test("a restored log erases in the lost log's folder and table, and can be restored again", async (t) => {
@@ -429,8 +413,8 @@ test("a restored log erases in the lost log's folder and table, and can be resto
   await assertLiving(logger);
 });
 
-test('deletions are remembered through a rollback to 0.6.0, whose dlog still erases but cannot mistype', async (t) => {
-  const older = await release('5fe409c4');
+test("deletions are remembered through a rollback, and the last release's dlog erases them", async (t) => {
+  const older = await lastRelease();
   const cluster = await start(t, {}, 1);
   const [logger] = cluster.loggers.all;
   const olderDlog = (...args: string[]) => runCli([...args, '--url', logger.api], { main: older.dlog });
@@ -445,7 +429,7 @@ test('deletions are remembered through a rollback to 0.6.0, whose dlog still era
   // Each erasure leaves only a snapshot of what came before it.
   await cluster.succeeds('erase', 'other', '--deleted');
   await restart(older.logger);
-  await cluster.succeeds('erase', 'other');
+  await cluster.succeeds('erase', 'another', '--deleted');
   await cluster.client.deleteTopic('late');
   await restart();
   assert.match((await olderDlog('erase', 'gnoe')).errors, /no topic gnoe/);

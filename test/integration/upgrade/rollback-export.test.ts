@@ -9,7 +9,7 @@ import { filesIn, holders } from '../../support/erasure.ts';
 import { eventually } from '../../support/eventually.ts';
 import { succeed } from '../../support/features.ts';
 import { Loggers } from '../../support/loggers.ts';
-import { RELEASES, release } from '../../support/releases.ts';
+import { lastRelease } from '../../support/releases.ts';
 import { S3Server } from '../../support/s3-server.ts';
 import { valuesIn } from '../../support/table-rows.ts';
 
@@ -21,7 +21,8 @@ before(async () => {
 });
 after(() => s3?.close());
 
-test("after an erasure beside 0.7.0, each release's export keeps the expired rows", async (t) => {
+test("after an erasure beside the last release and a rollback, each version's export keeps the expired rows", async (t) => {
+  const released = await lastRelease();
   const url = s3.newUrl();
   const environment = { ...s3.environment, DLOG_BUCKET_URL: url };
   const loggers = await Loggers.start(t, { consulUrls: consul().urls, environment });
@@ -53,25 +54,30 @@ test("after an erasure beside 0.7.0, each release's export keeps the expired row
   const erase = ['erase', '--table', table, '--url', loggers.others(older)[0].api];
   assert.match((await dlog([...erase, 'shop', '--through', '500'])).errors, /is down/);
   assert.notDeepEqual(await holders(filesIn(older.dataDir), SECRET), []);
-  older.start((await release('d237e23e')).logger);
+  older.start(released.logger);
   await loggers.inSync();
   const { code, errors } = await dlog(erase);
   assert.equal(code, 0, errors);
   assert.deepEqual(await holders(filesIn(older.dataDir), SECRET), []);
 
-  for (const name of RELEASES.slice(RELEASES.indexOf('5fe409c4')))
+  // A leader of 0.11.0 retires the start of the erasure, which this version then reads.
+  for (const [name, logger, main] of [
+    ['rolled back', released.logger, released.dlog],
+    ['upgraded again', undefined, undefined],
+  ])
     await t.test(name, async () => {
-      const released = await release(name);
       // Killed, so that the export finds the backup that was the newest when dlog succeeded.
-      await Promise.all(loggers.all.map((logger) => logger.kill()));
-      const first = await exportWith(released.dlog);
+      await Promise.all(loggers.all.map((one) => one.kill()));
+      const first = await exportWith(main);
+      assert.equal(first.code, 0, first.errors);
       assert.deepEqual(await valuesIn(table, 'shop'), rows);
-      if (name === '5fe409c4') assert.match(first.errors, /offsets 500 to 500 .* left the bucket/);
-      else assert.equal(first.code, 0, first.errors);
-      for (const logger of loggers.all) logger.start(released.logger);
-      await appendAndExport([name], released.dlog);
+      for (const one of loggers.all) one.start(logger);
+      await loggers.inSync();
+      const waited = await dlog(erase, main);
+      assert.equal(waited.code, 0, waited.errors);
+      assert.match(waited.output, /^erased shop below offset 501/m);
+      await appendAndExport([name], main);
       rows.push(name);
       assert.deepEqual(await valuesIn(table, 'shop'), rows);
-      assert.deepEqual((await client.erasure()).below, [501]);
     });
 });

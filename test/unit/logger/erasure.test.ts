@@ -34,12 +34,12 @@ test('a log below the level of packs is refused, and stays as it is', async () =
 });
 
 test('the state names each logger that is not done, and why it cannot be reached', async () => {
-  const call = async (id: string) => (id === 'down' || id === 'old' ? assert.fail() : id === 'done');
-  const members = ['self', 'done', 'down', 'old'];
-  const { eraser } = await requested({ members, connected: ['done', 'old', 'leaving'], call });
+  const call = async (id: string) => (id === 'down' || id === 'mute' ? assert.fail() : id === 'done');
+  const members = ['self', 'done', 'down', 'mute'];
+  const { eraser } = await requested({ members, connected: ['done', 'mute', 'leaving'], call });
   const { remaining, ...state } = await eraser.state();
   assert.deepEqual(state, { topic: 'default', below: [2], pending: ['leaving', 'self'] });
-  assert.match(remaining.join('\n'), /^down is down, .*\nold does not answer. Before 0.6.0, .*$/);
+  assert.match(remaining.join('\n'), /^down is down, .*\nmute does not answer$/);
 });
 
 test('while the bucket is unusable, nothing is pending, and the state names what waits for it', async () => {
@@ -98,52 +98,42 @@ test('clients neither see the settings of an erasure, nor replace them', () => {
   assert.deepEqual(infoOf({ partitions, settings }).settings, { 'retention.ms': '1' });
 });
 
-test('with tombstones, a member of 0.6.0 is named, and so is a step by a leader of 0.6.0', async () => {
+test('a stored erasure whose tombstones a leader of 0.6.0 has skipped is reported, and can be repeated', async () => {
   const parts = await cleanedLog();
   await parts.configure({ 'cleanup.policy': 'compact' });
   await parts.add(keyedBatch(parts.clock.nowMs, 'ann=hunter2', 'ann'));
-  const call = async (_, name: string) => name === 'has-erased' || assert.fail();
-  const eraser = eraserFor(parts, { connected: ['old'], call });
+  const eraser = eraserFor(parts);
   await eraser.begin('default');
   const { id } = erasureIn(parts.log.tables.committed);
   await parts.appends.command(noteErasure('progress', { id, below: parts.log.end }));
-  assert.match(
-    (await eraser.state()).remaining.join('\n'),
-    /^a leader before 0.7.0 .*\nold does not answer. Before 0.7.0/,
-  );
+  assert.match((await eraser.state()).remaining.join('\n'), /^a leader before 0.7.0 .*erase again$/);
   assert.equal((await eraser.plan('default')).isRepeat, false);
+  await eraser.begin('default');
+  await parts.cleaner.erase();
+  assert.deepEqual((await eraser.state()).remaining, []);
 });
 
-test('a start above expired records is retired only when the bucket and every member are done', async () => {
+test('a start that a leader of 0.11.0 has retired still counts', async () => {
   const parts = await cleanedLog();
   const { log, appends } = parts;
   await parts.write(10);
   await appends.command({ startAt: { ...DEFAULT_PLACE, offset: 4, asOf: log.end } });
   await parts.deleteBelow(6);
-  let reply = async () => true;
-  const world = { members: ['older'], call: () => reply() };
-  const eraser = eraserFor(parts, world);
+  const eraser = eraserFor(parts);
   await eraser.begin('default');
   const erasure = () => erasureIn(log.tables.committed);
-  const [partition] = Object.keys(erasure().topics[0].starts);
-  const startForReleases = async (by = eraser) => {
-    await by.retireStarts();
-    return erasure().topics[0].starts[partition];
-  };
-  assert.equal(await startForReleases(), 6, 'the bucket is not swept');
-  await appends.command(noteErasure('progress', { id: erasure().id, below: log.end, remaining: [] }));
-  assert.equal(await startForReleases(eraserFor(parts, { ...world, role: 'follower' })), 6);
-  for (reply of [async () => false, async () => assert.fail()]) assert.equal(await startForReleases(), 6);
-  reply = async () => true;
-  assert.equal(await startForReleases(), undefined);
+  const [topic] = erasure().topics;
+  const [partition] = Object.keys(topic.starts);
+  const topics = [{ ...topic, starts: { [`retired:${partition}`]: 6 } }];
+  const progress = { ...erasure(), below: log.end, remaining: [], topics, retiredBelow: log.end };
+  await appends.command(noteErasure('progress', progress));
   assert.deepEqual([erasedBelow(erasure(), partition), (await eraser.state()).below], [6, [6]]);
 
   const { end } = log;
-  await eraser.retireStarts();
   await eraser.begin('default');
-  assert.equal(log.end, end, 'neither is repeated');
+  assert.equal(log.end, end, 'it is not repeated');
   await eraser.begin('other', { deleted: true });
-  assert.equal(await startForReleases(), undefined);
+  assert.equal(erasedBelow(erasure(), partition), 6);
   await parts.deleteBelow(7);
   await eraser.begin('default');
   assert.deepEqual(erasure().topics.at(-1).starts, { [partition]: 7 });
