@@ -1,5 +1,5 @@
 // The labels and annotations of the alerts.
-import { type TroubleRow, urgencyOf } from '../contract/trouble.ts';
+import type { TroubleRow } from '../contract/trouble.ts';
 import { grouped, oneLine, printableLines } from '../lib/text.ts';
 import { type Names, selectorOf, termOf } from './selection.ts';
 
@@ -172,7 +172,7 @@ export function adoptedOf({ startsAt: _, endsAt: __, ...content }: Alert, wordin
 
 export function workloadAlertOf(row: Row, wording: Wording, nowMs: number): Content {
   const { kind, cause, query, since, example } = row;
-  const severity = urgencyOf(row);
+  const severity = row.urgency;
   const alertname = (wording.hasDistinctNames && DISTINCT_NAMES[kind][severity]) || WORKLOAD_ALERT;
   const labels = { alertname, ...namesOf(row), kind, severity };
   const texts = {

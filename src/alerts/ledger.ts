@@ -1,6 +1,6 @@
 // Decides which alerts fire. An alert ends only on evidence that its problem has ended, and keeps its labels until then.
 // Time is counted in rounds, each of which has one trouble list or a failed search.
-import { TROUBLE_KINDS, type TroubleRow, URGENCIES, urgencyOf } from '../contract/trouble.ts';
+import { TROUBLE_KINDS, type TroubleRow, URGENCIES } from '../contract/trouble.ts';
 import { grouped } from '../lib/text.ts';
 import {
   type Alert,
@@ -66,7 +66,7 @@ const keyOfAlert = ({ labels }: Content): string =>
 const rankOf = (kind = ''): number => (TROUBLE_KINDS as readonly string[]).indexOf(kind);
 
 function hides(row: Row, { kind, severity = '' }: Texts): boolean {
-  const excess = URGENCIES.indexOf(urgencyOf(row)) - (URGENCIES as readonly string[]).indexOf(severity);
+  const excess = URGENCIES.indexOf(row.urgency) - (URGENCIES as readonly string[]).indexOf(severity);
   return excess > 0 || (excess === 0 && rankOf(row.kind) < rankOf(kind));
 }
 
@@ -160,7 +160,7 @@ export class Ledger {
       .map(({ content }) => content.labels);
     const counts = this.#countsBySeverity();
     const suspects = this.#suspects.filter(
-      (row) => this.#needsAlert(row) && (counts.get(urgencyOf(row)) ?? 0) < this.#policy.limit,
+      (row) => this.#needsAlert(row) && (counts.get(row.urgency) ?? 0) < this.#policy.limit,
     );
     // Suspects whose problem is over stay in the list, and must not use up every turn.
     suspects.push(...suspects.splice(0, ((this.#round - 1) * SUSPECTS_STEP) % (suspects.length || 1)));
@@ -205,7 +205,7 @@ export class Ledger {
     for (const alert of alerts) {
       const { labels } = alert.content;
       const row = byWorkload.get(workloadKeyOf(labels));
-      if (row && urgencyOf(row) === labels.severity && this.#policy.kinds.includes(row.kind))
+      if (row && row.urgency === labels.severity && this.#policy.kinds.includes(row.kind))
         this.#confirm(alert, workloadAlertOf(row, this.#policy, nowMs));
       // A workload has one row, so a worse problem hides this one.
       else if (row && hides(row, labels)) this.#confirm(alert, alert.content);
@@ -222,7 +222,7 @@ export class Ledger {
       if (!this.#needsAlert(row)) continue;
       const isConfirmed = this.#isRecovered && (this.#listedBefore?.has(workloadKeyOf(row)) ?? true);
       if (row.since < nowMs - FRESH_MS && !isConfirmed) continue;
-      const severity = urgencyOf(row);
+      const severity = row.urgency;
       const count = counts.get(severity) ?? 0;
       counts.set(severity, count + 1);
       if (count >= this.#policy.limit) leftOut += 1;
@@ -236,7 +236,7 @@ export class Ledger {
     const counts = this.#countsBySeverity();
     const waiting = Map.groupBy(
       rows.filter((row) => this.#needsAlert(row)),
-      urgencyOf,
+      ({ urgency }) => urgency,
     );
     return [...waiting].some(
       ([severity, { length }]) => (counts.get(severity) ?? 0) + length > this.#policy.limit,
@@ -244,8 +244,8 @@ export class Ledger {
   }
 
   #needsAlert(row: Row): boolean {
-    const hasAlert = [urgencyOf(row), 'critical'].some((severity) => this.#firing.has(keyOf(row, severity)));
-    return !hasAlert && urgencyOf(row) !== 'none' && this.#policy.kinds.includes(row.kind);
+    const hasAlert = [row.urgency, 'critical'].some((severity) => this.#firing.has(keyOf(row, severity)));
+    return !hasAlert && row.urgency !== 'none' && this.#policy.kinds.includes(row.kind);
   }
 
   #countsBySeverity(): Map<string | undefined, number> {

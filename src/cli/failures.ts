@@ -205,8 +205,7 @@ export const HINTS: Readonly<Record<FailureCode, string>> = {
   'tls-failed':
     'use https:// for loggers with TLS and http:// for others; set the certificate authority with --ca-file FILE',
   'not-confirmed': 'add --yes to continue without confirmation',
-  'version-too-old':
-    'upgrade the loggers, or ask one that is upgraded with --url: dlog health shows their versions',
+  'version-too-old': 'upgrade the loggers, or use the dlog of their version',
   'not-healthy': 'dlog status shows the members; docs/how-to/monitor.md has a runbook for each alert',
   'no-such-member': 'dlog members lists them',
   'no-such-group': 'dlog groups lists them; dlog groups reset --topic creates one',

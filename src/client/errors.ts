@@ -4,7 +4,14 @@ import type { ErrorCode, Outcome } from '../errors.ts';
 
 /** The loggers' error codes and those of the client itself. */
 export type ClientErrorCode =
-  ErrorCode | 'aborted' | 'closed' | 'queue-full' | 'epoch-exhausted' | 'bad-answer' | 'no-answer';
+  | ErrorCode
+  | 'aborted'
+  | 'closed'
+  | 'queue-full'
+  | 'epoch-exhausted'
+  | 'bad-answer'
+  | 'no-answer'
+  | 'version-too-old';
 
 /** Why an attempt is repeated: a logger's error code or a connection problem. A fixed set, usable as a metric label. */
 export type RetryReason =

@@ -92,7 +92,7 @@ export class LeaderDiscovery {
     let pauseMs = FIRST_PAUSE_MS;
     for (let waits = false; !signal.aborted && this.#isWanted(url); ) {
       const nextMs = this.#now() + pauseMs;
-      // Older loggers reject requests that wait: ask them without waiting.
+      // A logger with too many live readers rejects a request that waits, so the one after a failure does not.
       waits = await this.#ask(url, signal, waits);
       if (signal.aborted) return;
       this.#askAll();
@@ -125,7 +125,7 @@ export class LeaderDiscovery {
   }
 }
 
-/** Null if the response is not a status. Older loggers omit the members' addresses. */
+/** Null if the response is not a status. */
 function clusterViewIn(status: unknown): ClusterView | null {
   const { epoch, leader, members } = status as {
     epoch?: unknown;

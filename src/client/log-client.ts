@@ -29,6 +29,7 @@ import { badField, flag, isObject, listOf, object, optional, text, whole } from 
 import { type ReadRecord, type ReadResult, rowsOf, type ShapeOf } from './answers.ts';
 import { type Call, jsonCall } from './attempt.ts';
 import { Connection } from './connection.ts';
+import { ClientError } from './errors.ts';
 import { headerOf } from './http.ts';
 import { type SearchTop, type TopOptions, topOf } from './ranking.ts';
 import {
@@ -73,6 +74,8 @@ const FOLLOW_WAIT_MS = 5_000;
 /** A logger waits up to 3 s for the election, and 5 s for its bucket. */
 const REBUILD_WAIT_MS = 8000;
 const FOLLOW_LIMIT = 1_000;
+/** The status of an earlier logger lacks fields that the type `Status` promises. */
+const OLDEST_VERSION = '0.11.0';
 
 const isMembers = (value: unknown): boolean =>
   Array.isArray(value) && value.every((member) => isObject(member) && text(member.id));
@@ -81,6 +84,7 @@ const isOffsets = (value: unknown): boolean =>
 
 const STATUS: ShapeOf<Status> = {
   id: text,
+  version: text,
   role: (value) => value === 'leader' || value === 'follower',
   epoch: whole,
   offsets: optional(isOffsets),
@@ -97,8 +101,8 @@ const TOPIC = {
   id: text,
   first: whole,
   commit: whole,
-  partitions: optional(listOf(isPartition, Number.POSITIVE_INFINITY)),
-  settings: optional(isObject),
+  partitions: listOf(isPartition, Number.POSITIVE_INFINITY),
+  settings: isObject,
   usage: optional(isObject),
 } satisfies ShapeOf<TopicInfo>;
 type TopicList = { readonly topics: readonly TopicInfo[]; readonly partial?: boolean };
@@ -123,8 +127,7 @@ export const groupOffsetCall = (
   partition = 0,
 ): Call<void> => ({
   method: 'PUT',
-  // Older loggers refuse the parameter.
-  path: pathOfOffset(group, topic, partition === 0 ? undefined : partition),
+  path: pathOfOffset(group, topic, partition),
   timeoutMs,
   ...jsonBody({ offset }),
   consume: async () => {},
@@ -330,12 +333,10 @@ export class LogClient implements AsyncDisposable {
     name: string,
     { partitions, settings, signal }: TopicChange & CallOptions,
   ): Promise<TopicInfo> {
-    // Older loggers refuse any body.
-    const hasBody = partitions !== undefined || settings !== undefined;
     const call = {
       ...jsonCall<TopicInfo>(pathOfTopic(name), this.#timeoutMs, TOPIC),
       method,
-      ...(hasBody && jsonBody({ partitions, settings })),
+      ...jsonBody({ partitions, settings }),
     };
     return (await this.connection.exchange(call, { signal, leaderOnly: true, repeatable: true })).value;
   }
@@ -416,10 +417,17 @@ export class LogClient implements AsyncDisposable {
     await this.connection.exchange(call, { signal, leaderOnly: true, repeatable: false });
   }
 
-  /** Returns the status of any logger. To ask a certain one, create a client with its address alone. */
+  /**
+   * Returns the status of any logger. To ask a certain one, create a client with its address alone. Rejects with ClientError:
+   * version-too-old and others.
+   */
   async status({ signal }: CallOptions = {}): Promise<Status> {
     const call = jsonCall<Status>('/api/v1/status', this.#timeoutMs, STATUS);
-    return (await this.connection.exchange(call, { signal, leaderOnly: false, repeatable: true })).value;
+    const { value } = await this.connection.exchange(call, { signal, leaderOnly: false, repeatable: true });
+    const { id, version } = value;
+    if (version.localeCompare(OLDEST_VERSION, 'en', { numeric: true }) >= 0) return value;
+    const message = `${id} runs version ${version}, but this client needs ${OLDEST_VERSION} or later`;
+    throw new ClientError('version-too-old', message, { outcome: 'none' });
   }
 
   /** Returns the last leaderships that a logger knows of, the latest first. */
@@ -456,7 +464,6 @@ export class LogClient implements AsyncDisposable {
    * rebuild-impossible, leader-present.
    */
   async rebuildRegister({ empty, ignoreBackup, signal }: RebuildOptions = {}): Promise<void> {
-    // Older loggers refuse parameters that they do not know.
     const query = new URLSearchParams({
       ...(empty && { empty: 'true' }),
       ...(ignoreBackup && { ignoreBackup: 'true' }),
@@ -516,8 +523,6 @@ export class LogClient implements AsyncDisposable {
     signal,
     ...scope
   }: CallOptions & ErasureScope & { begin?: string | undefined } = {}): Promise<ErasureState> {
-    // This finds the leader. A follower of an earlier version would answer 404 below, and not redirect.
-    await this.membership({ signal });
     const path = `/api/v1/erasure${begin ? erasureQuery(begin, scope) : ''}`;
     const shape = { below: Array.isArray, pending: Array.isArray, remaining: Array.isArray };
     const method: Call<unknown>['method'] = begin ? 'POST' : 'GET';
@@ -525,12 +530,11 @@ export class LogClient implements AsyncDisposable {
     return (await this.connection.exchange(call, { signal, leaderOnly: true, repeatable: true })).value;
   }
 
-  /** What an erasure of a topic would delete. Rejects with ClientError: unknown-topic, nothing-to-erase, and not-found before 0.7.0. */
+  /** What an erasure of a topic would delete. Rejects with ClientError: unknown-topic, nothing-to-erase and others. */
   async erasurePlan(
     topic: string,
     { signal, ...scope }: CallOptions & ErasureScope = {},
   ): Promise<ErasurePlan> {
-    await this.membership({ signal });
     const path = `/api/v1/erasure/plan${erasureQuery(topic, scope)}`;
     const shape = { partitions: Array.isArray, backups: Array.isArray, remaining: Array.isArray };
     const call = jsonCall<ErasurePlan>(path, this.#timeoutMs + ERASURE_WAIT_MS, shape);

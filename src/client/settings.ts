@@ -108,7 +108,7 @@ const DEFAULT_RETRY_MAX_MS = 1000;
 export const ROOT = '/api/v1';
 export const pathOfTopic = (topic: string): string => `${ROOT}/topics/${encodeURIComponent(topic)}`;
 
-/** Appends the partition to the path and query of a call. Partition 0 is left out, because older loggers refuse the parameter. */
+/** Appends the partition to the path and query of a call. Partition 0 is the default, and is left out. */
 export const inPartition = (path: string, partition: number): string =>
   partition === 0 ? path : `${path}${path.includes('?') ? '&' : '?'}partition=${partition}`;
 

@@ -1,5 +1,6 @@
 // Numbers about the matches of a query. Each is one request, which any logger answers.
-import { flag, whole } from '../lib/shapes.ts';
+import { URGENCIES } from '../contract/trouble.ts';
+import { flag, listOf, object, oneOf, whole } from '../lib/shapes.ts';
 import { objectOf } from './answers.ts';
 import type { Call } from './attempt.ts';
 import type { Connection } from './connection.ts';
@@ -73,15 +74,17 @@ export interface TroubleOptions extends Omit<TallyOptions, 'cursor'> {
   readonly limit?: number | undefined;
 }
 
+const isTroubleRow = object({ urgency: oneOf(...URGENCIES) });
+
 /** The list that each answer must have. */
 const LISTS = {
-  counts: 'buckets',
-  values: 'values',
-  stats: 'groups',
-  fields: 'fields',
-  patterns: 'patterns',
-  changes: 'changes',
-  trouble: 'trouble',
+  counts: { buckets: Array.isArray },
+  values: { values: Array.isArray },
+  stats: { groups: Array.isArray },
+  fields: { fields: Array.isArray },
+  patterns: { patterns: Array.isArray },
+  changes: { changes: Array.isArray },
+  trouble: { trouble: listOf(isTroubleRow, Number.POSITIVE_INFINITY) },
 } as const;
 /** Fits the loggers' limit of 10,000 values, if they are all control characters. */
 const MAX_TALLY_BYTES = 20 * 1024 * 1024;
@@ -95,7 +98,7 @@ export function tally<Result>(
   options: TallyOptions,
   more: object,
 ): Promise<Result> {
-  const shape: object = { ...SUMMARY, [LISTS[kind]]: Array.isArray };
+  const shape: object = { ...SUMMARY, ...LISTS[kind] };
   return aggregate(connection, `/search/${kind}`, options, more, (response) =>
     objectOf(response, shape, MAX_TALLY_BYTES),
   );

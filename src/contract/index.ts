@@ -149,7 +149,6 @@ const TOPIC_USAGE = object({
 });
 export interface TopicUsage extends ValueOf<typeof TOPIC_USAGE> {}
 
-/** Older loggers omit the optional fields. */
 export const TOPIC = object(
   {
     name: text,
@@ -165,7 +164,7 @@ export const TOPIC = object(
     usage: TOPIC_USAGE,
     isDefault: { ...flag, description: 'True for the default topic, in answers about that topic alone' },
   },
-  ['partitions', 'settings', 'timestampType', 'usage', 'isDefault'],
+  ['usage', 'isDefault'],
 );
 
 export const TOPIC_CHANGE = object(

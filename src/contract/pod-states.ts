@@ -1,8 +1,8 @@
 // The lines in which the watcher records the states of pods (docs/reference/trouble.md). They are the only Events with the level debug.
 
 /**
- * Marks such a line, so that searches leave it out. As a label of its pod it is a part of the source, which the index's summaries have,
- * also those that 0.7.0 has built. Kubernetes allows no colon in a label, so no pod can hide its own lines with it.
+ * Marks such a line, so that searches leave it out. As a label of its pod it is a part of the source, which the index's summaries have.
+ * Kubernetes allows no colon in a label, so no pod can hide its own lines with it.
  */
 export const POD_STATE_LABEL = 'dlog:state';
 

@@ -9,10 +9,6 @@ export const TROUBLE_KINDS = ['crash', 'kubernetes', 'requests', 'errors', 'sile
 export const URGENCIES = ['none', 'warning', 'critical'] as const;
 export type Urgency = (typeof URGENCIES)[number];
 
-/** Without an urgency, as from loggers before 0.11.0, the kind decides. */
-export const urgencyOf = ({ kind, urgency }: Pick<TroubleRow, 'kind' | 'urgency'>): Urgency =>
-  urgency ?? (kind === 'crash' || kind === 'kubernetes' ? 'critical' : 'warning');
-
 export const TROUBLE_PARAMETERS = {
   limit: { default: 100, max: 1000 },
   periodMs: 3_600_000,
@@ -55,7 +51,7 @@ const TROUBLE_ROW = object(
     rollout: time('The last rollout in the half hour before it began'),
     query: { ...text, description: 'Selects the lines that show it' },
   },
-  [...OPTIONAL_NAMES, 'urgency', 'ended', 'cause', 'example', 'rollout'],
+  [...OPTIONAL_NAMES, 'ended', 'cause', 'example', 'rollout'],
 );
 export interface TroubleRow extends ValueOf<typeof TROUBLE_ROW> {}
 

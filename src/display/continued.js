@@ -16,7 +16,7 @@ const SETBACKS_MAX = 8;
  * @param {(step: { cursor: string | undefined, timeoutMs: number }) => Promise<Answer>} ask
  * @param {object} options
  * @param {number} options.firstMs The timeout of the first request.
- * @param {number} options.stepMaxMs For a logger that cannot continue.
+ * @param {number} options.stepMaxMs The longest timeout of a request.
  * @param {number | undefined} [options.limitMs] For all requests together.
  * @param {number | undefined} [options.sample] So many matches are enough.
  * @param {((part: Answer) => unknown) | undefined} [options.onPart] The next request waits for its promise.
@@ -24,30 +24,19 @@ const SETBACKS_MAX = 8;
  */
 export async function continued(ask, { firstMs, stepMaxMs, limitMs = Infinity, sample = Infinity, onPart }) {
   const endMs = performance.now() + limitMs;
-  let timeoutMs = Math.min(firstMs, stepMaxMs, limitMs);
-  let last = await ask({ cursor: undefined, timeoutMs });
+  let last = await ask({ cursor: undefined, timeoutMs: Math.min(firstMs, stepMaxMs, limitMs) });
   let best = last;
-  let { cursor } = last;
   let setbacks = 0;
-  let mayAskLonger = timeoutMs < stepMaxMs;
-  while (!last.complete && last.matches < sample) {
-    // Loggers up to 0.8.0 give no cursor, so they get one request with all the time that they allow.
-    if (cursor === undefined && (!mayAskLonger || last.searched === last.total)) return last;
+  while (!last.complete && last.matches < sample && last.cursor !== undefined) {
     await onPart?.(best);
     const leftMs = Math.floor(endMs - performance.now());
     if (leftMs <= 0 || setbacks > SETBACKS_MAX) return best;
     // Behind a load balancer each request may begin again, and only a longer one gets further.
-    timeoutMs = Math.min(cursor === undefined ? stepMaxMs : STEP_MS * 2 ** setbacks, stepMaxMs, leftMs);
-    mayAskLonger = cursor !== undefined;
-    const next = await ask({ cursor, timeoutMs }).catch((error) => {
-      // Such a logger has taken over.
-      if (cursor !== undefined && error?.code === 'invalid-request') return null;
-      throw error;
-    });
-    cursor = next?.cursor;
-    if (next === null || next.searched <= last.searched) setbacks += 1;
+    const timeoutMs = Math.min(STEP_MS * 2 ** setbacks, stepMaxMs, leftMs);
+    const next = await ask({ cursor: last.cursor, timeoutMs });
+    if (next.searched <= last.searched) setbacks += 1;
     else if (next.searched > best.searched) setbacks = Math.max(0, setbacks - 1);
-    last = next ?? last;
+    last = next;
     if (last.searched >= best.searched) best = last;
   }
   return last;

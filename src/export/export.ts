@@ -175,12 +175,13 @@ class Run {
       }
   }
 
-  /** A trial must not mix its records with the original's. A log that has files there already, as 0.5.0 allowed, goes on. */
+  /** A trial must not mix its records with the original's. */
   #mayWrite(): boolean {
     const { folder } = this.#log;
     const others = [...this.#writers].filter((writer) => !this.#ownership.owned.has(writer));
     if (others.length === 0) return true;
     const text = `${folder} was restored from ${others.join(' and ')}, whose files are in this table. If it replaces that log, run this command once with --take-over`;
+    // Stored data: 0.5.0 exported a restored log without a takeover. A log that has such files goes on.
     const hasFiles = this.#writers.has(folder);
     if (hasFiles) this.#options.note(`${text}. Until then, none of those files is removed`);
     else this.#problems.add(`${text}. A trial needs another table`);

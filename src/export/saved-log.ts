@@ -124,7 +124,7 @@ export class SavedLog {
     isMarker: boolean,
   ): TableFile {
     const { partitions, settings } = this.#topics.named(topic) ?? {};
-    // A leader of 0.5.0 ignores the recorded owner, and may delete any empty topic in a budget.
+    // Stored data: a leader of 0.5.0 ignored the recorded owner, and could delete any empty topic in a budget.
     const isGenerated = !!(settings?.isGenerated || settings?.budgetTopic);
     const kind = { createdAt: partitions?.[partition]?.createdAt ?? 0, isGenerated };
     return { topic, date, release: this.backup.cluster, log: this.folder, id, ...kind, ...span, isMarker };

@@ -13,7 +13,7 @@ let areSeveral = false;
 /** A user's topic may have such a name too, but a cluster's topics have a budget. @param {readonly TopicInfo[]} topics */
 export const hasRemoteTopics = (topics) =>
   topics.some(
-    ({ name, settings = {} }) =>
+    ({ name, settings }) =>
       name.startsWith(REMOTE_PREFIX) && ('budget.topic' in settings || 'budget.bytes' in settings),
   );
 

@@ -6,7 +6,7 @@ import { moment } from './format.js';
 /** @param {SearchHint} hint */
 export const isAboutCoverage = ({ code }) => code === 'index-behind' || code === 'time-limit';
 
-/** Empty if there is no such hint, as from an older logger. @param {readonly SearchHint[]} hints */
+/** Empty if there is no such hint. @param {readonly SearchHint[]} hints */
 export const coverageOf = (hints = []) =>
   hints
     .filter(isAboutCoverage)
@@ -14,7 +14,7 @@ export const coverageOf = (hints = []) =>
     .join(' ');
 
 /**
- * Such as "back to 14:02:03". The share of the records is only for a logger that gives no time, since it includes those outside the period.
+ * Such as "back to 14:02:03". The share of the records is only for an answer without a time, since it includes those outside the period.
  * @param {SearchProgress} progress
  */
 export const reachOf = ({ searched, total, reachedTime }, isForward = false) =>

@@ -8,8 +8,8 @@ import { searchOf, TOPICS_SHOWN_MAX, viewIn } from './view.js';
 /** @param {readonly TopicInfo[]} topics */
 export function showTopics(topics) {
   // The topics of a budget may be thousands. They come last, the largest first.
-  const own = topics.filter(({ settings }) => !settings?.['budget.topic']);
-  const sharing = topics.filter(({ settings }) => settings?.['budget.topic']);
+  const own = topics.filter(({ settings }) => !settings['budget.topic']);
+  const sharing = topics.filter(({ settings }) => settings['budget.topic']);
   sharing.sort((one, other) => (other.usage?.storedBytes ?? 0) - (one.usage?.storedBytes ?? 0));
   const rows = [...own, ...sharing].slice(0, TOPICS_SHOWN_MAX).map(topicRow);
   const rest = `${count(topics.length - rows.length)} more: dlog topics lists all`;
@@ -29,7 +29,7 @@ function usageCells(usage) {
 }
 
 /** @param {TopicInfo} topic */
-function topicRow({ name, partitions = [], settings = {}, timestampType, usage }) {
+function topicRow({ name, partitions, settings, timestampType, usage }) {
   const kept = partitions.reduce((sum, { first, commit }) => sum + commit - first, 0);
   const offsets = partitions.map(({ partition, first, commit }) => {
     const range = first === commit ? `empty at ${count(commit)}` : `${count(first)}–${count(commit - 1)}`;

@@ -119,6 +119,6 @@ export const TOPICS_SHOWN_MAX = 1000;
 /** @param {readonly import('../contract/index.ts').TopicInfo[]} topics */
 export const hasNamespaceTopics = (topics) =>
   topics.some(
-    ({ name, settings = {} }) =>
+    ({ name, settings }) =>
       settings['budget.topic'] === PODS_TOPIC || (name === PODS_TOPIC && 'budget.bytes' in settings),
   );

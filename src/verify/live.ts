@@ -80,9 +80,9 @@ async function offsetsOf(
   topic: string,
   logs: readonly Log[],
   signal: AbortSignal,
-): Promise<(readonly Pick<TopicInfo, 'first' | 'commit'>[])[]> {
+): Promise<TopicInfo['partitions'][]> {
   const topics = await Promise.all(logs.map(({ client }) => client.topic(topic, { signal })));
-  return topics.map((one) => one.partitions ?? [one]);
+  return topics.map(({ partitions }) => partitions);
 }
 
 interface Compared {

@@ -412,10 +412,10 @@ describe('the log on the status page', () => {
     await page.getByText('A dashed line marks a new epoch').waitFor();
   });
 
-  it('opens the view that an address names, also by the anchors of earlier releases', async (t) => {
-    const page = await open(t, '/#cluster-state');
+  it('opens the view that an address names', async (t) => {
+    const page = await open(t, '/#cluster');
     await page.getByRole('heading', { name: 'Members' }).waitFor();
-    await page.goto(`${api}/#topics-section`);
+    await page.goto(`${api}/#topics`);
     await page.getByRole('link', { name: 'app', exact: true }).click();
     await page.getByText('No record matches').waitFor();
     assert.equal(await page.locator('#views [aria-current]').textContent(), 'Logs');

@@ -265,7 +265,7 @@ export const ALERT_MUTANTS = mutantsOf({
     ledger,
   ],
   'alerts: remote upstreams are named': [ALERT, 'mayQuote(row.remote, wording) ?', 'true ?', ledger],
-  'alerts: a problem that is not urgent alerts': [LEDGER, " && urgencyOf(row) !== 'none'", '', ledger],
+  'alerts: a problem that is not urgent alerts': [LEDGER, " && row.urgency !== 'none'", '', ledger],
   'alerts: a problem that is not urgent keeps an alert alive': [LEDGER, 'excess === 0 && ', '', ledger],
   'alerts: a logger that is cut off gives the matches': [MATCHES, 'linearizable: true, ', '', matches],
   'alerts: a query can escape from the selection': [MATCHES, '!this.#isValid', 'false', matches],

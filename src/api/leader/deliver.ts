@@ -1,7 +1,7 @@
 // Brings a body to the leader, which may be this logger. While leadership changes, it tries again for a few seconds, but only if nothing
 // was stored or the log recognizes a repeat.
 import { setTimeout as delay } from 'node:timers/promises';
-import { type LeaderAddress, PROBLEM } from '../../contract/index.ts';
+import type { LeaderAddress } from '../../contract/index.ts';
 import { LoggerError } from '../../errors.ts';
 import type { LoggerService } from '../../service/index.ts';
 import type { ApiContext } from '../context.ts';
@@ -58,9 +58,6 @@ async function attempt(delivery: Delivery, context: ApiContext): Promise<Answer>
   if (code === 'outcome-unknown') throw new LoggerError(code);
   if (LEADER_CHANGES.includes(code))
     throw new LoggerError('no-leader', `${state.leader.id} does not lead any more`);
-  // Clients drop their records after a 404, and these are welcome after the upgrade.
-  if (answer.status === 404 && code === undefined && answer.headers['content-type'] === PROBLEM)
-    throw new LoggerError('not-ready', `the leader, ${state.leader.id}, is too old for this route`);
   return answer;
 }
 

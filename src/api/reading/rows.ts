@@ -36,7 +36,7 @@ interface InField {
   readonly writtenBytes: number;
 }
 
-/** `repaired` is for a header's key that is not UTF-8, as earlier versions stored them. Readers need a `key`; `keyBase64` follows it. */
+/** Stored data: earlier versions accepted a header's key that is not UTF-8, which `repaired` is for. Readers need a `key`; `keyBase64` follows it. */
 type Form = 'text' | 'base64' | 'repaired';
 
 export interface Chunk {

@@ -34,7 +34,7 @@ export class GapNotices {
   }
 }
 
-/** Before 0.6.0 the audit was among the loggers' own lines, so a saved search still finds old entries there, but no new ones. */
+/** Stored data: before 0.6.0 the audit was among the loggers' own lines, so a search finds old entries there, but no new ones. */
 function auditHints(scope: Scope, query: string, { topics }: LoggerService): SearchHint[] {
   const hasAudit = topics.find({ name: AUDIT_TOPIC })?.settings.isAudit;
   if (!hasAudit || !ASKS_FOR_AUDIT.test(query)) return [];

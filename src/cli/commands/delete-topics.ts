@@ -51,7 +51,7 @@ async function deletable(context: CommandContext, name: string, where: string): 
     throw isMissing ? refusal('unknown-topic', `there is no topic ${name} in ${where}`) : error;
   });
   if (found.isDefault) throw refusal('default-topic', `${name} is the default topic`);
-  if (found.settings?.['managed.by'] === 'logger') throw refusal('forbidden', `${name} is the audit's topic`);
+  if (found.settings['managed.by'] === 'logger') throw refusal('forbidden', `${name} is the audit's topic`);
   return found;
 }
 
@@ -64,9 +64,7 @@ async function lookUp(context: CommandContext, name: string): Promise<TopicInfo>
 }
 
 function effectOn(found: TopicInfo): string {
-  // Older loggers name no partitions.
-  const partitions: readonly Pick<TopicInfo, 'first' | 'commit'>[] = found.partitions ?? [found];
-  const count = partitions.reduce((sum, { first, commit }) => sum + commit - first, 0);
-  const bound = found.settings?.['cleanup.policy']?.includes('compact') ? 'up to ' : '';
+  const count = found.partitions.reduce((sum, { first, commit }) => sum + commit - first, 0);
+  const bound = found.settings['cleanup.policy']?.includes('compact') ? 'up to ' : '';
   return `delete the topic ${found.name} with ${bound}${grouped(count)} ${count === 1 ? 'record' : 'records'}`;
 }

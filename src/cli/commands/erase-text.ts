@@ -24,7 +24,7 @@ const nameOf = ({ topic, partitions }: ErasurePlan, partition: number): string =
 const hasDeleted = ({ deletedIds, deletedBelow }: ErasurePlan): boolean =>
   deletedIds.length > 0 || deletedBelow > 0;
 
-export const hasTombstones = ({ partitions }: ErasurePlan): boolean =>
+const hasTombstones = ({ partitions }: ErasurePlan): boolean =>
   partitions.some(({ tombstonesBelow }) => tombstonesBelow > 0);
 
 export function effectsOf(plan: ErasurePlan): string[] {
@@ -66,11 +66,6 @@ export function effectsOf(plan: ErasurePlan): string[] {
 }
 
 const leaving = (copy: string): string => `leave a copy, and then fail: ${copy}`;
-
-export const uncheckedEffectsOf = (topic: string): string[] => [
-  `erase the deleted and the expired records of ${topic}, also in tables`,
-  'delete all earlier backups and logs in quarantine, even if the name is wrong: a leader before 0.7.0 checks nothing',
-];
 
 export function tableEffectsOf(table: string, { whole, partly, keyed, remaining }: TableSurvey): string[] {
   const listed = (keys: readonly string[], effect: (files: string) => string): string[] => [

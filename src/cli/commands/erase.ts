@@ -10,11 +10,10 @@ import { all, topic } from '../option-values.ts';
 import { jsonLine, line } from '../output.ts';
 import { place } from './bucket.ts';
 import { checkTable, eraseInTable } from './erase-table.ts';
-import { effectsOf, hasTombstones, resultOf, tableEffectsOf, uncheckedEffectsOf } from './erase-text.ts';
+import { effectsOf, resultOf, tableEffectsOf } from './erase-text.ts';
 
 const POLL_MS = 500;
-const UNKNOWN_HINT =
-  'check the name and the cluster; add --deleted for a topic that was deleted long ago, or before 0.7.0';
+const UNKNOWN_HINT = 'check the name and the cluster; add --deleted for a topic that was deleted long ago';
 
 const offset = wholeNumber(0, Number.MAX_SAFE_INTEGER - 1);
 
@@ -78,9 +77,6 @@ async function erase(context: CommandContext<Options>, name?: string): Promise<v
   const { topic, plan, begun } = name === undefined ? await resume(context) : await begin(context, name);
   const state = await finished(context, begun);
   const remaining = [...state.remaining];
-  // After a failover, the state may come from a leader that ignores tombstones.
-  if (plan && hasTombstones(plan) && (await planOf(context, topic, {})) === null)
-    remaining.push('a leader before 0.7.0 has taken over: erase again after its upgrade');
   if (table !== undefined) remaining.push(...(await eraseInTable(context, table, topic)));
   const keptInTables = (plan?.partitions ?? []).flatMap(({ partition, expired }) =>
     expired.map((span) => ({ partition, ...span })),
@@ -93,6 +89,7 @@ async function erase(context: CommandContext<Options>, name?: string): Promise<v
 
 interface Begun {
   readonly topic: string;
+  /** Null if the command only waits for the last erasure. */
   readonly plan: ErasurePlan | null;
   readonly begun: ErasureState;
 }
@@ -103,19 +100,18 @@ async function begin(context: CommandContext<Options>, topic: string): Promise<B
   const { table, through, partition = 0 } = invocation.options;
   const scope = scopeOf(invocation.options);
   const plan = await planOf(context, topic, scope);
-  const effects = plan === null ? uncheckedEffectsOf(topic) : effectsOf(plan);
-  if (table !== undefined)
-    effects.push(...tableEffectsOf(table, await checkTable(context, table, plan ?? topic)));
-  if (plan?.isRepeat && !invocation.json)
+  const effects = effectsOf(plan);
+  if (table !== undefined) effects.push(...tableEffectsOf(table, await checkTable(context, table, plan)));
+  if (plan.isRepeat && !invocation.json)
     terminal.note(`nothing was deleted in ${topic} since its last erasure, so no new one begins`);
   if (effects.length > 0) await confirm(context, { where: await clusterOf(context), effects });
-  if (through !== undefined && through >= (plan?.partitions[partition]?.first ?? 0))
+  if (through !== undefined && through >= (plan.partitions[partition]?.first ?? 0))
     await client.deleteRecords(topic, through + 1, { partition, signal: deadlineOf(context) });
   // Planned records may have expired while the user read the plan, and then the trim has not covered them.
   const from =
     through === undefined
       ? undefined
-      : plan?.partitions[partition]?.erased.find(({ to }) => to > through)?.from;
+      : plan.partitions[partition]?.erased.find(({ to }) => to > through)?.from;
   return {
     topic,
     plan,
@@ -123,12 +119,7 @@ async function begin(context: CommandContext<Options>, topic: string): Promise<B
   };
 }
 
-/** Null for a leader of 0.6.0, which erases without a plan. */
-async function planOf(
-  context: CommandContext,
-  topic: string,
-  scope: ErasureScope,
-): Promise<ErasurePlan | null> {
+async function planOf(context: CommandContext, topic: string, scope: ErasureScope): Promise<ErasurePlan> {
   try {
     return await context.client.erasurePlan(topic, { ...scope, signal: deadlineOf(context) });
   } catch (error) {
@@ -137,13 +128,7 @@ async function planOf(
       throw new CliError('unknown-topic', error.message, { hint: UNKNOWN_HINT });
     if (error.code === 'invalid-request')
       throw new CliError('usage', error.message, { hint: 'see dlog erase --help' });
-    if (error.code !== 'not-found') throw error;
-    if (isNamed(scope))
-      throw new CliError(
-        'version-too-old',
-        '--through, --deleted and --lost need a leader of 0.7.0 or later',
-      );
-    return null;
+    throw error;
   }
 }
 

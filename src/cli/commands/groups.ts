@@ -137,25 +137,10 @@ async function deleteGroup(context: CommandContext<OptionsOf<typeof deleteComman
     ({ topic, lag }) => `delete its offsets in ${topic}, where its lag is ${lag}`,
   );
   await confirm(context, { where, effects: [`delete the group ${id}`, ...offsets] });
-  const signal = deadlineOf(context);
-  try {
-    await client.deleteGroup(id, { signal });
-  } catch (error) {
-    const code = error instanceof ClientError ? error.code : null;
-    if (code === 'unknown-group') throw noSuchGroup(context);
-    if (code !== 'not-found') throw error;
-    await deleteOffsets(context, group, signal);
-  }
+  await client.deleteGroup(id, { signal: deadlineOf(context) }).catch((error: unknown) => {
+    throw error instanceof ClientError && error.code === 'unknown-group' ? noSuchGroup(context) : error;
+  });
   terminal.out(invocation.json ? jsonLine({ deleted: id }) : line(`deleted ${id}`));
-}
-
-/** Older loggers delete a group only together with its last offset. */
-async function deleteOffsets(context: CommandContext, group: GroupInfo, signal: AbortSignal): Promise<void> {
-  for (const { topic } of group.topics) await context.client.deleteGroupOffset(group.id, topic, { signal });
-  if ((await groupOf(context, signal)) !== undefined)
-    throw new CliError('failed', `${group.id} is still there`, {
-      hint: 'stop its readers; to delete a group without offsets, upgrade the loggers',
-    });
 }
 
 interface Place {
@@ -171,12 +156,11 @@ async function placesIn(
   client: LogClient,
   signal: AbortSignal,
 ): Promise<Place[]> {
-  // An older logger lists no partitions.
-  const { partitions, ...only } = await client.topic(topic, { signal });
+  const { partitions } = await client.topic(topic, { signal });
   const places: Place[] = [];
-  for (const { partition, first, commit } of partitions ?? [{ ...only, partition: 0 }]) {
+  for (const { partition, first, commit } of partitions) {
     if (typeof to === 'number' && to > commit) {
-      const where = (partitions?.length ?? 1) > 1 ? `partition ${partition} of ${topic}` : topic;
+      const where = partitions.length > 1 ? `partition ${partition} of ${topic}` : topic;
       throw new ClientError('offset-out-of-range', `${where} is committed up to offset ${commit}`, {
         outcome: 'refused',
       });

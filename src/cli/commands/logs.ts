@@ -179,7 +179,7 @@ async function printStored(view: View, pages: SearchPages, context: matching.Sea
       const hints = page.hints?.filter((hint) => hint !== gapIn(page.hints));
       if (!invocation.json && result.matched === 0) matching.noteHints(context, hints);
       result.matched += page.records.length;
-      // All pages end where the first one does. A logger of 0.6.0 would drop a part of that cursor.
+      // All pages end where the first one does.
       result.cursor ||= page.follow;
       yield page;
     }

@@ -13,7 +13,6 @@ import { TOPIC_NAME } from '../../lib/text.ts';
 import { type Behaviour, type CommandContext, deadlineOf, type Given, type Invocation } from '../context.ts';
 import { CliError } from '../failures.ts';
 import { all, listOf, moment, topic, utf8 } from '../option-values.ts';
-import { hasMatch, requireKnownNames } from './older-loggers.ts';
 import { inClusters, type PodQuery, podQueryOf } from './pod-query.ts';
 import { hintAtTopic } from './topic-hint.ts';
 
@@ -85,7 +84,6 @@ export const searching = <Options extends MatchOptions>(
     const topics = await topicsOf(context, selectsPods);
     const search = { ...context, typed, matches: { query, since, until, topics } };
     try {
-      await requireKnownNames(search);
       await act(search);
     } catch (error) {
       const position = error instanceof ClientError && error.code === 'invalid-query' && error.extra.position;
@@ -105,7 +103,7 @@ const checkTimes = ({
 
 const ALL_PODS = `${PODS_TOPIC}*`;
 
-/** Undefined for the client's own topic, so that loggers of every version understand the request. */
+/** Undefined for the client's own topic. */
 async function topicsOf(
   context: CommandContext<MatchOptions>,
   selectsPods: boolean,
@@ -146,11 +144,11 @@ async function topicsOf(
   return selectsPods && hasPods ? shared : undefined;
 }
 
-const isInPodsBudget = ({ name, settings = {} }: TopicInfo): boolean =>
+const isInPodsBudget = ({ name, settings }: TopicInfo): boolean =>
   settings['budget.topic'] === PODS_TOPIC || (name === PODS_TOPIC && 'budget.bytes' in settings);
 
-/** A user's topic from before 0.10.0 may have such a name, and must not change what a search covers by default. */
-const isInRemoteBudget = ({ name, settings = {} }: TopicInfo): boolean =>
+/** Stored data: a user's topic from before 0.10.0 may have such a name, and must not change what a search covers by default. */
+const isInRemoteBudget = ({ name, settings }: TopicInfo): boolean =>
   isRemoteTopic(name) && ('budget.topic' in settings || 'budget.bytes' in settings);
 
 /** The namespace may be misspelt, which only a search of the others shows. Rejects if the right is missing, which a prefix would hide. */
@@ -163,6 +161,18 @@ async function explainUnlisted(context: CommandContext, name: string): Promise<v
   await client.topic(name, { signal }).catch((error: unknown) => {
     if (!(error instanceof ClientError && error.code === 'unknown-topic')) throw error;
   });
+}
+
+/** False also if no match comes within --timeout. */
+async function hasMatch(context: SearchContext, query: string): Promise<boolean> {
+  const signal = deadlineOf(context);
+  try {
+    for await (const { records } of context.client.search({ ...context.matches, query, limit: 1, signal }))
+      if (records.length > 0) return true;
+  } catch (error) {
+    if (!signal.aborted || context.terminal.signal.aborted) throw error;
+  }
+  return false;
 }
 
 /** Throws if `word` is no term of the query, as dlog reads it, but the name of a container, as kubectl would read it. */

@@ -70,8 +70,8 @@ async function printTroubleFirst(context: SearchContext, placeOf?: PlaceOf): Pro
       : matches.query;
   const found = await client.searchTrouble({ ...requestOf(context), query }).catch((error: unknown) => {
     if (!(error instanceof ClientError)) throw error;
-    // The loggers are older, or the query does more than select workloads.
-    if (['not-found', 'invalid-query'].includes(error.code)) return undefined;
+    // The query does more than select workloads.
+    if (error.code === 'invalid-query') return undefined;
     terminal.note(`dlog: trouble is unknown: ${error.message}`);
     return undefined;
   });
@@ -111,7 +111,10 @@ export async function patterns(context: SearchContext<PatternsOptions>, placeOf?
   requireComplete(found);
 }
 
-async function changesOf(context: SearchContext<PatternsOptions>, limit: number): Promise<Found> {
+async function changesOf(
+  context: SearchContext<PatternsOptions>,
+  limit: number,
+): Promise<Found & { readonly changed?: SearchChanges }> {
   const { client, invocation } = context;
   // During a long first request, the list of trouble is printed before a progress bar is drawn.
   const counting = { whole: requestOf(context), beginsLong: true };
@@ -120,11 +123,9 @@ async function changesOf(context: SearchContext<PatternsOptions>, limit: number)
     context,
     (request) => client.searchChanges({ ...request, ...wanted }),
     counting,
-  ).catch((error: unknown) => {
-    if (!(error instanceof ClientError && error.code === 'not-found')) throw error;
-  });
-  if (changes && !invocation.json) return changes;
-  // Loggers of 0.5.0 can only compare patterns, and programs read those in the JSON.
+  );
+  if (!invocation.json) return changes;
+  // The JSON has the compared patterns too.
   const found = await countToEnd(
     context,
     (request) =>
@@ -132,9 +133,7 @@ async function changesOf(context: SearchContext<PatternsOptions>, limit: number)
     counting,
   );
   const patterns = found.patterns.filter(({ change }) => change !== undefined);
-  const complete = found.complete && changes?.complete !== false;
-  const older = { changes: patterns.map((one) => ({ ...one, workloads: [] })), changeCount: 0, events: [] };
-  return { ...found, patterns, complete, ...(invocation.json ? { changed: changes } : older) };
+  return { ...found, patterns, complete: found.complete && changes.complete, changed: changes };
 }
 
 /** Two rows for each pattern, unless the second says nothing more. */

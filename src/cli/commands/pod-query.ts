@@ -23,7 +23,7 @@ function termsFor(word: string): string | null {
   return kind === undefined ? null : `workload:="${name}" workload_kind:="${kind}"`;
 }
 
-/** With the spellings that dlog search has always taken for text. */
+/** With the spellings that dlog search takes for text. */
 function kubectlTermsFor(given: string): string | null {
   const word = given.replace(/^(\w+)(?:\.v1)?(?:\.apps|\.batch|\.)?(?=\/)/, (_, kind) => kind.toLowerCase());
   const [, resource = '', name] = RESOURCE.exec(word) ?? [];
@@ -96,10 +96,10 @@ function split(operands: readonly string[], termsOf: (word: string, at: number) 
 }
 
 export function podQueryOf(operands: readonly string[], namespaces: readonly string[]): PodQuery {
-  // Without a namespace, a workload is a term in `a b OR c`, as in 0.4.0.
+  // Without a namespace, a workload is a term in `a b OR c`.
   if (namespaces.length === 0 && operands.some((one) => /^(OR|or|\|\|)$/.test(one)))
     return joined(operands, []);
-  // Without a namespace or after the query, the word was valid text in a release, so it still finds the lines that contain it.
+  // Without a namespace or after the query, the word may be meant as text, so it also finds the lines that contain it.
   const isAlsoText = namespaces.length === 0 || termsFor(operands[0] ?? '') === null;
   const { selected, words } = split(operands, (word) => {
     const terms = termsFor(word);

@@ -10,7 +10,6 @@ import { exactOffset, format, moment, offset, pattern, utf8 } from '../option-va
 import { FORMAT_FIELDS, namesFields, type PrintedRecord, printerOf } from '../record-text.ts';
 import { TailGroup } from './tail-group.ts';
 import { byTime, followAll } from './tail-partitions.ts';
-import { partitionsOf } from './topics.ts';
 
 const DEFAULT_LAST_RECORDS = 10;
 /** Of one request. An answer also ends at about 8 MiB. */
@@ -200,7 +199,7 @@ async function partitionsToRead(
 ): Promise<{ wanted: readonly Offsets[]; total: number }> {
   const { client, invocation } = context;
   const { topic, partition } = invocation.client;
-  const all = topic === undefined ? [] : partitionsOf(await client.topic(topic, { signal }));
+  const all = topic === undefined ? [] : (await client.topic(topic, { signal })).partitions;
   const wanted = all.filter((one) => (partition ?? one.partition) === one.partition);
   if (wanted.length > 0) return { wanted, total: all.length };
   // A logger that has not caught up refuses this read, but its status shows the little that it has. The leader refuses it for a

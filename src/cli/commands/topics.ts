@@ -97,13 +97,6 @@ type AlterOptions = OptionsOf<typeof alterCommand>;
 const checkAlter = ({ options }: Given<AlterOptions>): string | null =>
   Object.keys(changeOf(options)).length === 0 ? 'topics alter needs --partitions, --set or --unset' : null;
 
-/** Older loggers name no partitions. */
-export const partitionsOf = ({
-  partitions,
-  first,
-  commit,
-}: TopicInfo): NonNullable<TopicInfo['partitions']> => partitions ?? [{ partition: 0, first, commit }];
-
 /** Says so if some may be missing. */
 function topicsOf(context: CommandContext, usage: boolean): Promise<readonly TopicInfo[]> {
   const onPartial = (): void =>
@@ -146,10 +139,9 @@ async function createTopics(
   for (const name of names) {
     const topic = await client.createTopic(name, { ...change, signal });
     topics.push(topic);
-    const lacksPartitions =
-      change.partitions !== undefined && change.partitions !== partitionsOf(topic).length;
+    const lacksPartitions = change.partitions !== undefined && change.partitions !== topic.partitions.length;
     const lacksSetting = Object.entries(change.settings ?? {}).some(
-      ([key, value]) => topic.settings?.[key] !== value,
+      ([key, value]) => topic.settings[key] !== value,
     );
     if (lacksPartitions || lacksSetting)
       terminal.note(
@@ -179,17 +171,17 @@ function changeOf({ partitions, set = [], unset = [] }: AlterOptions): TopicChan
 /** The offsets of several partitions are added up. Their number is a last column, once a topic has several. */
 function tableOf(topics: readonly TopicInfo[]): string {
   const rows = topics.map((topic) => {
-    const partitions = partitionsOf(topic);
+    const { partitions } = topic;
     const total = (field: 'first' | 'commit'): number => partitions.reduce((sum, one) => sum + one[field], 0);
     return [topic.name, total('first'), total('commit'), partitions.length].map(String);
   });
-  const columns = topics.some((topic) => partitionsOf(topic).length > 1) ? 4 : 3;
+  const columns = topics.some((topic) => topic.partitions.length > 1) ? 4 : 3;
   return table([['TOPIC', 'FIRST', 'END', 'PARTITIONS'], ...rows].map((row) => row.slice(0, columns)));
 }
 
 function show(topic: TopicInfo, { invocation, terminal }: CommandContext): void {
-  const { name, id, timestampType = 'LogAppendTime', settings = {} } = topic;
-  const offsets = partitionsOf(topic).map(({ partition, first, commit }) =>
+  const { name, id, timestampType, settings } = topic;
+  const offsets = topic.partitions.map(({ partition, first, commit }) =>
     [partition, first, commit].map(String),
   );
   const tables = [

@@ -53,8 +53,7 @@ async function trimTopic(context: Context, topic: string): Promise<void> {
 /** Rejects with one of `REFUSALS` if there is no such offset. */
 async function effectsOf(context: Context, topic: string): Promise<string[]> {
   const { below, partition = 0 } = context.invocation.options;
-  const info = await context.client.topic(topic, { signal: deadlineOf(context) });
-  const partitions = info.partitions ?? [info];
+  const { partitions } = await context.client.topic(topic, { signal: deadlineOf(context) });
   const offsets = partitions[partition];
   if (offsets === undefined)
     throw new ClientError('unknown-partition', `${topic} has no partition ${partition}`, {

@@ -1,5 +1,5 @@
 // dlog trouble: the workloads that are broken, and why. The loggers decide the rows, so the page and MCP show the same.
-import { ClientError, type SearchPattern, type SearchTrouble, type TroubleRow } from '../../client/index.ts';
+import type { SearchPattern, SearchTrouble, TroubleRow } from '../../client/index.ts';
 import { TROUBLE_PARAMETERS } from '../../contract/trouble.ts';
 import { groupsByCause, wordingOf } from '../../display/trouble-groups.js';
 import { wholeNumber } from '../../lib/option-values.ts';
@@ -75,10 +75,7 @@ export function addTroubleCommand(dlog: Parent): void {
 
 export async function trouble(context: SearchContext, limit?: number, placeOf?: PlaceOf): Promise<void> {
   const { client, invocation, terminal } = context;
-  const found = await client.searchTrouble({ ...requestOf(context), limit }).catch((cause: unknown) => {
-    if (!(cause instanceof ClientError && cause.code === 'not-found')) throw cause;
-    throw new CliError('version-too-old', 'loggers list trouble since version 0.7.0', { cause });
-  });
+  const found = await client.searchTrouble({ ...requestOf(context), limit });
   if (invocation.json) terminal.out(jsonLine(found));
   else {
     printTrouble(context, found, placeOf);

@@ -22,7 +22,7 @@ export interface ArchivedLists {
   readonly current: SpanList<Archived>;
   /** Of an earlier revision of the parser. */
   readonly outdated: SpanList<Archived>;
-  /** Of another version of the index. They only give the times of their records. */
+  /** Stored data: objects of another version of the index. They only give the times of their records. */
   readonly other: SpanList<Archived>;
   /** Outdated objects that current ones cover. Only searches on other loggers may still use them. */
   replaced: Archived[];

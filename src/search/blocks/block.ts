@@ -91,7 +91,7 @@ export interface Block extends Head {
   /** Set for a block of the archive, whose file has only what was fetched. */
   readonly key?: string;
   readonly sizeBytes: number;
-  /** See revision.ts. The file of an archived block may have a later one, if an earlier version has uploaded it. */
+  /** Stored data: the file of an archived block may have a later revision (revision.ts), if an earlier version has uploaded it. */
   readonly revision: number;
 }
 
@@ -108,7 +108,7 @@ export interface Contents {
   readonly timeCharacters: string;
   readonly placeholderTrigrams: Section;
   readonly overflowTrigrams: Section;
-  /** Missing if 0.7.0 has indexed some of its records: the table of words then lacks their anchors (anchors.ts). */
+  /** Stored data: missing if 0.7.0 has indexed some of its records: the table of words then lacks their anchors (anchors.ts). */
   readonly hasAnchors?: boolean;
   /** The columns that each fix of the parser adds. Missing in a block of an earlier revision. */
   readonly embedded?: readonly ColumnLayout[];
@@ -303,7 +303,7 @@ export class OpenBlock implements Disposable {
     return this.#sourceColumns;
   }
 
-  /** 0.9.0 wrote the columns of embedded fields, but no stamp. */
+  /** Stored data: 0.9.0 wrote the columns of embedded fields, but no stamp. */
   get revision(): number {
     return this.head.revision || (this.contents.embedded === undefined ? 0 : REVISIONS.embedded);
   }

@@ -23,9 +23,10 @@ const LABEL = 'parser revision ';
 /** The section that follows the head. Earlier versions skip it, because they find all other sections by position. */
 export const stampOf = (revision: number): Buffer => Buffer.from([...Buffer.from(LABEL), revision]);
 
-/** `start` begins with the file's first byte, and its head ends at `at`. 0 without a stamp, as before 0.10.0. */
+/** `start` begins with the file's first byte, and its head ends at `at`. */
 export function revisionAt(start: Buffer, at: number): number {
   const { length } = sealed(stampOf(0), at);
   const revision = start[at + length - 1] ?? 0;
+  // Stored data: a block from before 0.10.0 has no stamp.
   return start.subarray(at, at + length).equals(sealed(stampOf(revision), at)) ? revision : 0;
 }

@@ -74,7 +74,7 @@ const TIMING = {
 const TOPICS_PER_TICK = 300;
 /** Ranges or partitions. So many are copied to the thread in a few milliseconds. */
 const ITEMS_PER_MESSAGE = 256;
-/** No log that an older logger can follow has more. */
+/** Bounds the size of the call that tells the other loggers. */
 const TOLD_LINE_TOPICS_MAX = 510;
 const MiB = 1024 * 1024;
 /** Of the logger's memory. The usual memory then holds the summaries of a full volume of the usual size. */
@@ -175,7 +175,7 @@ export class Searches {
     return this.#wanted.get(topicId) === Number.POSITIVE_INFINITY;
   }
 
-  /** For the other loggers. Since version 0.6.0 they index topics of compact lines without being told of each. */
+  /** For the other loggers. They index topics of compact lines without being told of each. */
   get linesTopics(): string[] {
     const { topics } = this.#options.service;
     const ids = [...this.#wanted.keys()].filter((id) => this.getsLines(id));

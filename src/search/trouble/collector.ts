@@ -1,12 +1,6 @@
 // The output `trouble`: one row for each workload that is broken. It counts all lines from the index, lets the rules pick suspects from
 // those counts, and reads a few lines of each suspect. Each step has a share of the time, so an answer that is cut short still has causes.
-import {
-  atLeast,
-  TROUBLE_PARAMETERS,
-  TROUBLE_UNKNOWN,
-  type TroubleRow,
-  urgencyOf,
-} from '../../contract/trouble.ts';
+import { atLeast, TROUBLE_PARAMETERS, TROUBLE_UNKNOWN, type TroubleRow } from '../../contract/trouble.ts';
 import { grouped } from '../../lib/text.ts';
 import type { Aggregation, Collector, OutputOf, SearchRequest, Slice } from '../protocol/types.ts';
 import type { WalkParts } from '../scan/walk.ts';
@@ -24,7 +18,7 @@ import { silence } from './silence.ts';
 import { stuck } from './stuck.ts';
 import { HOUR_MS, MINUTE_MS, SECOND_MS, Timeline } from './timeline.ts';
 import { failedUpstreams } from './upstreams.ts';
-import { isMoreUrgent } from './urgency.ts';
+import { isMoreUrgent, urgencyOf } from './urgency.ts';
 import { warnings } from './warnings.ts';
 import { isJob, namesOf, selectorOf, type Workload, Workloads } from './workloads.ts';
 

@@ -1,15 +1,14 @@
 // A rule finds one kind of trouble in two steps. It first looks only at a workload's counts, and reads lines only if those are suspicious.
-import type { TroubleRow } from '../../contract/trouble.ts';
+import type { TroubleRow, Urgency } from '../../contract/trouble.ts';
 import type { Scans, Sliced } from './scans.ts';
 import type { Timeline } from './timeline.ts';
 import type { Workload } from './workloads.ts';
 
 /** What a rule knows of a row. */
 export interface Finding
-  extends Pick<
-    TroubleRow,
-    'kind' | 'problem' | 'count' | 'since' | 'ended' | 'cause' | 'example' | 'urgency'
-  > {
+  extends Pick<TroubleRow, 'kind' | 'problem' | 'count' | 'since' | 'ended' | 'cause' | 'example'> {
+  /** Without it, the kind decides. */
+  readonly urgency?: Urgency;
   /** The term that selects its lines among those of the workload. */
   readonly term?: string;
   /** It may be over, so another finding that goes on takes its place. */

@@ -1,6 +1,7 @@
 // Whether a problem deserves an alert yet. The list shows every problem at once, but much of what happens in a cluster heals by itself.
 import { URGENCIES, type Urgency } from '../../contract/trouble.ts';
 import { type Line, OWNERLESS_FIELD } from './lines.ts';
+import type { Finding } from './rule.ts';
 import { MINUTE_MS } from './timeline.ts';
 import type { Workload } from './workloads.ts';
 
@@ -28,3 +29,6 @@ export function limitedFor(workload: Workload, line: Line, urgency: Urgency): Ur
 
 /** Waiting does not bring a Secret, a ConfigMap or a claim that does not exist. */
 export const lacksObject = ({ text }: Line): boolean => /" not found\b/.test(text);
+
+export const urgencyOf = ({ kind, urgency }: Pick<Finding, 'kind' | 'urgency'>): Urgency =>
+  urgency ?? (kind === 'crash' || kind === 'kubernetes' ? 'critical' : 'warning');

@@ -11,6 +11,7 @@ const OLD = { since: NOW_MS - 600_000 };
 
 const row = (workload: string, kind = 'crash', more = {}) => ({
   ...{ namespace: 'shop', workload, kind, problem: '4× exited with code 1', count: 4 },
+  urgency: kind === 'crash' || kind === 'kubernetes' ? 'critical' : 'warning',
   ...{ since: NOW_MS - 30_000, cause: 'no rates', query: `workload:=${workload}`, ...more },
 });
 const listOf = (rows, more = {}) => ({

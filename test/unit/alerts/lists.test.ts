@@ -11,6 +11,7 @@ const row = (workload: string, more = {}) => ({
     namespace: 'shop',
     workload,
     kind: 'crash',
+    urgency: 'critical',
     problem: '',
     cause: 'no rates',
     query: `workload:=${workload}`,

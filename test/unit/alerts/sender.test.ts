@@ -12,6 +12,7 @@ import { TROUBLE_KINDS } from '../../../src/contract/trouble.ts';
 const POLICY = { sender: 'me', topics: ['pods*'], omitsCause: false, kinds: TROUBLE_KINDS, limit: 1 };
 const row = (workload: string) => ({
   ...{ namespace: 'shop', workload, kind: 'crash', problem: '4× exited with code 1', count: 4 },
+  urgency: 'critical',
   ...{ since: Date.now(), cause: 'no rates', query: `workload:=${workload}` },
 });
 const listOf = (rows, more = {}) => ({ rows, suspects: [], isCut: false, isWhole: true, ...more });

@@ -593,16 +593,6 @@ test('a group whose members have left without a commit has no lag, and can be de
   assert.equal((await failing(api, ['groups', 'delete', 'billing'])).code, 'no-such-group');
 });
 
-test('a group that an older logger cannot delete is not reported as deleted', async (t) => {
-  const api = await startApi(t);
-  t.mock.method(api.service.groups, 'deleteGroup', () => Promise.reject(new LoggerError('not-found')));
-  const membership = { kind: 'consumer', epoch: 1, members: [] } as const;
-  await api.logger.command({ setMembers: { group: 'billing', membership } });
-  assert.equal((await failing(api, ['groups', 'delete', 'billing'])).message, 'billing is still there');
-  await dlog(api, ['groups', 'reset', 'billing', '--topic', 'test', '--to', '0']);
-  assert.equal((await dlog(api, ['groups', 'delete', 'billing'])).output, 'deleted billing\n');
-});
-
 const FORGED = 'a\nfake\u001b[2J\u009b\u202e\u2028z';
 const FORGED_SHOWN = 'a·fake·[2J···z';
 

@@ -20,7 +20,7 @@ import { until } from '../../support/until.ts';
 import { acknowledge, answer, type Owner, redirect, ScriptedLogger, type Step } from './scripted-logger.ts';
 
 const TOKEN = 'a-token-that-nobody-else-may-see';
-const STATUS = { id: 'logger-0', role: 'follower', epoch: 1 };
+const STATUS = { id: 'logger-0', version: '1.2.3', role: 'follower', epoch: 1 };
 const LEARN_DEADLINE_MS = 300;
 
 describe('TLS', () => {

@@ -89,7 +89,7 @@ test('a logger that knows no new leader holds the request until it does', async 
   );
 });
 
-test('an older logger, which rejects the wait, is polled instead', async (t) => {
+test('a logger that rejects the wait is polled instead', async (t) => {
   const { service, next, loggers } = await behindService(t, false);
   next.refusesWaits = true;
   const { producer } = producerFor(t, service.url, { requestTimeoutMs: 600_000, retryMaxMs: 600_000 });

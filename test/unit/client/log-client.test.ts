@@ -247,7 +247,8 @@ for (const [what, headers, rows] of [
 test('responses with invalid members are rejected', async (t) => {
   const offsets = await ScriptedLogger.start(t, [answer(200, { offset: '5' }), answer(200, { offset: 5 })]);
   assert.equal(await clientFor(t, offsets.url).offsetAt(1), 5);
-  const status = { id: 'a', role: 'leader', epoch: 1, offsets: { first: 0, commit: 1, end: 1 }, members: [] };
+  const kept = { first: 0, commit: 1, end: 1 };
+  const status = { id: 'a', version: '0.11.0', role: 'leader', epoch: 1, offsets: kept, members: [] };
   const logger = await ScriptedLogger.start(t);
   logger.status = { ...status, members: [null] };
   const asked = clientFor(t, logger.url).status();
@@ -255,4 +256,35 @@ test('responses with invalid members are rejected', async (t) => {
     logger.status = status;
   }, 20);
   assert.deepEqual(await asked, status);
+});
+
+test('the status of a logger before 0.11.0 is refused at once', async (t) => {
+  const logger = await ScriptedLogger.start(t);
+  const statusOf = (version: string) => {
+    logger.status = { id: 'a', version, role: 'leader', epoch: 1 };
+    return clientFor(t, logger.url).status();
+  };
+  for (const version of ['0.2.0', '0.10.9'])
+    await assert.rejects(statusOf(version), {
+      code: 'version-too-old',
+      message: `a runs version ${version}, but this client needs 0.11.0 or later`,
+    });
+  for (const version of ['0.11.0', '0.12.0-rc.1', '0.100.0', '1.0.0'])
+    assert.equal((await statusOf(version)).version, version);
+});
+
+test('a trouble list without urgencies and a topic without partitions are asked for again', async (t) => {
+  const listOf = (row: object) =>
+    answer(200, { trouble: [row], complete: true, matches: 1, searched: 1, total: 1 });
+  const topic = { name: 'a', id: 'b', first: 0, commit: 1, settings: {} };
+  const partitions = [{ partition: 0, first: 0, commit: 1 }];
+  const logger = await ScriptedLogger.start(t, [
+    listOf({ kind: 'crash' }),
+    listOf({ kind: 'crash', urgency: 'none' }),
+    answer(200, topic),
+    answer(200, { ...topic, partitions }),
+  ]);
+  const client = clientFor(t, logger.url);
+  assert.equal((await client.searchTrouble()).trouble[0].urgency, 'none');
+  assert.deepEqual((await client.topic('a')).partitions, partitions);
 });

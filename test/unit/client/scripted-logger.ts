@@ -8,6 +8,7 @@ import { createServer as createSecureServer } from 'node:https';
 import type { AddressInfo, Socket } from 'node:net';
 import { batchesProblem, type LogRecord, readHeader, recordsOf } from '../../../src/batch/index.ts';
 import { type ErrorCode, LoggerError, problemOf } from '../../../src/errors.ts';
+import { VERSION } from '../../../src/version.ts';
 import type { Pair } from '../../support/authority.ts';
 
 export interface Received {
@@ -98,7 +99,7 @@ export class ScriptedLogger {
     if (request.url?.startsWith('/api/v1/status')) {
       this.asked.push(request.url);
       const tell = (): void => {
-        if (this.status) json(response, 200, this.status);
+        if (this.status) json(response, 200, { version: VERSION, ...this.status });
       };
       if (this.refusesWaits && request.url.includes('?')) json(response, 400, { code: 'invalid-request' });
       else if (this.held && request.url.includes('wait=')) this.held.push(tell);

@@ -45,24 +45,19 @@ describe('a count that takes several requests', () => {
     assert.deepEqual([matches, asked.at(-1)], [20, 'a 30']);
   });
 
-  it('gives a logger without cursors its whole time, once', async () =>
-    assert.deepEqual(await follow([tally(5), tally(70)]), {
+  it('ends with an incomplete answer that has no cursor', async () =>
+    assert.deepEqual(await follow([tally(5, 'a'), tally(70), tally(100)]), {
       matches: 70,
-      asked: ['- 2', '- 30'],
+      asked: ['- 2', 'a 2'],
       parts: [5],
     }));
 
-  it('does the same if such a logger takes over', async () => {
-    const { matches, asked } = await follow([tally(5, 'a'), refusal('invalid-request'), tally(100)]);
-    assert.deepEqual([matches, asked], [100, ['- 2', 'a 2', '- 30']]);
-  });
-
-  it('passes other refusals on', () =>
+  it('passes a refusal on', () =>
     assert.rejects(follow([tally(5, 'a'), refusal('too-many-requests')]), { code: 'too-many-requests' }));
 
   it('ends at its time limit, at its sample, and if only topics are missing', async () => {
     assert.deepEqual((await follow([tally(5, 'a')], { limitMs: 1 })).asked, ['- 0.001']);
-    assert.deepEqual((await follow([tally(5)], { sample: 5 })).asked, ['- 2']);
+    assert.deepEqual((await follow([tally(5, 'a')], { sample: 5 })).asked, ['- 2']);
     assert.deepEqual((await follow([{ ...tally(100), complete: false }])).asked, ['- 2']);
   });
 });

@@ -68,12 +68,8 @@ describe('a long count in dlog', () => {
     assert.ok(error !== null && cursors.length <= 2);
   });
 
-  it('prints the part and fails if an older logger takes over and runs out of time', async (t) => {
-    const { output, error } = await dlog(t, 'search --count', [
-      counted(5, 'a'),
-      problem('invalid-request'),
-      counted(70),
-    ]);
+  it('prints the part and fails if the count cannot be continued', async (t) => {
+    const { output, error } = await dlog(t, 'search --count', [counted(5, 'a'), counted(70)]);
     assert.deepEqual([output, error.code], ['70\n', 'not-in-time']);
   });
 

@@ -74,7 +74,7 @@ test('dlog erase changes nothing if a check fails or the user declines', async (
     ['nothing-to-erase', ['leak'], { plan: refusing('nothing-to-erase') }],
     ['usage', ['leak', '--through', '6', '--table', 's3://logs/table'], {}],
     ['usage', ['--through', '6'], {}],
-    ['version-too-old', ['leak', '--through', '6'], { plan: refusing('not-found') }],
+    ['not-found', ['leak'], { plan: refusing('not-found') }],
   ]) {
     const { done, steps } = erase(args, world);
     await assert.rejects(done, { code });
@@ -92,13 +92,6 @@ test('the plan of dlog erase --deleted says when the log does not know the name'
     await done;
     assert.equal(/does not remember: check the name/.test(notes.join()), isWarned);
   }
-});
-
-test('with a leader of 0.6.0, dlog erase warns that nothing is checked', async () => {
-  const { done, steps, notes } = erase(['leak'], { plan: refusing('not-found') });
-  await done;
-  assert.deepEqual(steps, ['ask', 'erase leak']);
-  assert.match(notes.join(), /checks nothing/);
 });
 
 test('dlog erase reports its own topic, also if another erasure begins while it waits', async () => {
@@ -124,10 +117,4 @@ test('dlog erase prints "erased" only if no copy remains, also none that is name
   const { done, printed } = erase([]);
   await done;
   assert.match(printed.join(), /^erased leak below offset 7\./);
-});
-
-test('dlog erase does not believe a leader of 0.6.0 that has taken over an erasure with tombstones', async () => {
-  const partitions = [{ ...PLAN.partitions[0], tombstonesBelow: 9 }];
-  const leaders = [async () => ({ ...PLAN, partitions }), refusing('not-found')];
-  await assert.rejects(erase(['leak'], { plan: () => leaders.shift()() }).done, { code: 'copies-remain' });
 });

@@ -149,7 +149,7 @@ describe('on the lines of two namespaces', () => {
       dlog('search', '--plain', '--sort', 'time', '--oldest-first', ...line.split(' '));
     assert.equal(await search('-n shop -n bank sts/db deploy/mailer'), 'm0 m1 d1 d10 exit');
     assert.equal(await search('-n shop level:error deploy/cart'), 'c1');
-    // After a query, the word was text in 0.5.0.
+    // After a query, the word may be text.
     assert.equal(await search('-n shop m1 deploy/cart'), 'm1');
     assert.equal(await search('-n shop deploy/mailer NOT deploy/cart'), 'm0 exit');
     assert.equal((await dlog('search', '-n', 'shop', 'deploy/cart', '-c', 'server')).code, 'usage');

@@ -6,7 +6,8 @@ import { answer, ScriptedLogger } from '../../client/scripted-logger.ts';
 
 for (const words of [['topics'], ['topics', 'usage'], ['topics', '--json']])
   test(`dlog ${words.join(' ')} says if its list is incomplete`, async (t) => {
-    const topics = [{ name: 'pods.shop', id: 'a', first: 0, commit: 1 }];
+    const partitions = [{ partition: 0, first: 0, commit: 1 }];
+    const topics = [{ name: 'pods.shop', id: 'a', first: 0, commit: 1, partitions, settings: {} }];
     const logger = await ScriptedLogger.start(t, [
       answer(200, { topics }),
       answer(200, { topics, partial: true }),
