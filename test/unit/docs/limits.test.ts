@@ -30,7 +30,6 @@ import {
 import {
   PARTITIONED_PRODUCERS_MAX,
   PRODUCER_EXPIRY_MS,
-  PRODUCERS_MAX,
 } from '../../../src/log/tables/producers.ts';
 import { CATCH_UP_RATE } from '../../../src/logger/driver/log-time.ts';
 import { EPOCHS_MAX } from '../../../src/peers/limits.ts';
@@ -56,7 +55,6 @@ const LIMITS = {
   RECORDS_PER_APPEND_MAX,
   HEADERS_PER_RECORD_MAX,
   BATCH_MAX_SIZE_BYTES,
-  PRODUCERS_MAX,
   PARTITIONED_PRODUCERS_MAX,
   PRODUCER_EXPIRY_MS,
   BATCHES_PER_PRODUCER,
