@@ -2,7 +2,7 @@
 import { S3Client } from '@aws-sdk/client-s3';
 import { loadConfig, NODE_REGION_CONFIG_FILE_OPTIONS, NODE_REGION_CONFIG_OPTIONS } from '@smithy/core/config';
 import { NodeHttpHandler } from '@smithy/node-http-handler';
-import { inUrl } from '../lib/addresses.ts';
+import { DISTANT_ATTEMPT_TIMEOUT_MS, inUrl } from '../lib/addresses.ts';
 import { proxyFor } from '../lib/proxy.ts';
 
 /** A connection that is silent for this long has failed. */
@@ -137,7 +137,7 @@ function handlerFor(proxy: string | null): NodeHttpHandler {
     proxyEnv: { HTTP_PROXY: proxy, HTTPS_PROXY: proxy },
     timeout: SILENCE_MS,
   };
-  const agent = { maxSockets: SOCKETS_MAX, ...proxied };
+  const agent = { maxSockets: SOCKETS_MAX, autoSelectFamilyAttemptTimeout: DISTANT_ATTEMPT_TIMEOUT_MS, ...proxied };
   return new NodeHttpHandler({
     connectionTimeout: SILENCE_MS,
     socketTimeout: SILENCE_MS,

@@ -12,6 +12,7 @@ import {
   type S3Client,
   type S3ServiceException,
 } from '@aws-sdk/client-s3';
+import { messageOf } from '../errors.ts';
 import { Deadline } from '../lib/deadline.ts';
 import { oneLine, withoutUserInfo } from '../lib/text.ts';
 import { inTurns, type Steps } from '../lib/turns.ts';
@@ -211,7 +212,9 @@ const HINTS: Readonly<Record<string, string>> = {
   CredentialsProviderError: 'set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or a web identity',
 };
 
-function reasonOf({ name, message, code }: NodeJS.ErrnoException): string {
+function reasonOf(error: NodeJS.ErrnoException): string {
+  const { name, code } = error;
+  const message = messageOf(error);
   let text = withoutUserInfo(name === 'Error' ? message : `${name}: ${message || code}`);
   for (const variable of SECRET_VARIABLES) {
     const secret = process.env[variable];

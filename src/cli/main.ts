@@ -1,9 +1,10 @@
 // dlog, the command line of distributed-logger. Parses the arguments, runs one command, and exits with a code that scripts can
 // rely on (docs/reference/cli.md).
 import { once } from 'node:events';
+import { setDefaultAutoSelectFamilyAttemptTimeout } from 'node:net';
 import { createInterface } from 'node:readline/promises';
 import { unknownVariables } from '../config.ts';
-import { reachDistantServers } from '../lib/distant-servers.ts';
+import { DISTANT_ATTEMPT_TIMEOUT_MS } from '../lib/addresses.ts';
 import { endRequests } from '../lib/signals.ts';
 import { printableLines } from '../lib/text.ts';
 import { parseArguments } from './arguments.ts';
@@ -19,7 +20,8 @@ const args = process.argv.slice(2);
 const parse = () => parseArguments(args, process.env, process.argv[1]?.endsWith('kubectl-dlog'));
 
 async function main(): Promise<number> {
-  reachDistantServers();
+  // The Kubernetes library opens its own connections, to an API server that may be far away.
+  setDefaultAutoSelectFamilyAttemptTimeout(DISTANT_ATTEMPT_TIMEOUT_MS);
   const ending = new AbortController();
   const onSignal = endRequests<NodeJS.Signals>(
     (signal) => {

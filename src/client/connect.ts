@@ -4,9 +4,13 @@
 import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { buildConnector } from 'undici';
+import { messageOf } from '../errors.ts';
+import { DISTANT_ATTEMPT_TIMEOUT_MS } from '../lib/addresses.ts';
 import { Deadline } from '../lib/deadline.ts';
-import { lookupInOrder, watchAttempts } from '../lib/distant-servers.ts';
 import type { Access, Dial } from './settings.ts';
+
+/** Node's default time for each address of a name but the last. The program may have changed the default. */
+const NEAR_ATTEMPT_TIMEOUT_MS = 250;
 
 /** The connection failed, so the request was never sent. */
 export class ConnectError extends Error {
@@ -27,6 +31,11 @@ export class ConnectTimeout {
 
   get addedMs(): number {
     return this.#ms - this.#minMs;
+  }
+
+  /** The time for each address of a near server. It leaves room for a connection after two dead addresses. */
+  get attemptMs(): number {
+    return Math.min(NEAR_ATTEMPT_TIMEOUT_MS, Math.ceil(0.4 * this.#minMs));
   }
 
   /** Times one connection. Call the returned function when it has opened or failed. */
@@ -54,12 +63,12 @@ export const connectorFor = (
   access: Access,
   dial: Dial | null,
 ): buildConnector.connector =>
-  dial ? dialWithin(connectorOf(access), timeout, dial) : connectWithin(connectorOf(access), timeout);
+  dial ? dialWithin(connectorOf(access), timeout, dial) : connectWithin(access, timeout);
 
 type Connector = () => buildConnector.connector;
 
 /** Returns the same connector until the authorities change. */
-function connectorOf({ ca }: Access): Connector {
+function connectorOf({ ca }: Access, attemptTimeoutMs?: number): Connector {
   let made: { readonly ca: string | undefined; readonly connect: buildConnector.connector } | null = null;
   // Each connector has its own TLS session cache, so a session begun under the old authorities cannot be resumed.
   return () => {
@@ -70,7 +79,7 @@ function connectorOf({ ca }: Access): Connector {
         connect: buildConnector({
           timeout: 0,
           allowH2: false,
-          lookup: lookupInOrder,
+          ...(attemptTimeoutMs !== undefined && { autoSelectFamilyAttemptTimeout: attemptTimeoutMs }),
           ...(now !== undefined && { ca: now }),
         }),
       };
@@ -78,16 +87,37 @@ function connectorOf({ ca }: Access): Connector {
   };
 }
 
-function connectWithin(connector: Connector, timeout: ConnectTimeout): buildConnector.connector {
-  return (options, callback) => {
-    const where = `${options.hostname}:${options.port || options.protocol.replace(':', '')}`;
+/**
+ * An address that does not answer soon is either dead or far away. A failover must pass a dead one quickly, so the short attempt timeout
+ * comes first. If it expires and no other address works, the name gets the long one, until that expires or fails too.
+ */
+function connectWithin(access: Access, timeout: ConnectTimeout): buildConnector.connector {
+  const near = connectorOf(access, timeout.attemptMs);
+  const distant = connectorOf(access, DISTANT_ATTEMPT_TIMEOUT_MS);
+  const distantNames = new Set<string>();
+  return function connect(options, callback) {
+    const { hostname, port, protocol } = options;
+    const where = `${hostname}:${port || protocol.replace(':', '')}`;
+    const isDistant = distantNames.has(hostname);
+    const connector = isDistant ? distant() : near();
+    let hasAttemptExpired = false;
     // undici's connector returns its socket, which its type omits.
-    const socket = connector()(options, (...[error, connected]) => {
+    const socket = connector(options, (...[error, connected]) => {
       ended(error === null);
-      if (error === null) callback(null, connected);
-      else callback(new ConnectError(`no connection to ${where}: ${error.message}`, { cause: error }), null);
+      if (isDistant && (hasAttemptExpired || error !== null)) distantNames.delete(hostname);
+      if (error === null) return callback(null, connected);
+      // If an address timed out, undici wraps the list of failures in an error that names the wrong timeout.
+      const reason = error.cause instanceof AggregateError ? error.cause : error;
+      if (!isDistant && hasAttemptExpired) {
+        distantNames.add(hostname);
+        // Node.js ran out of addresses before the caller's deadline.
+        if (reason instanceof AggregateError) return connect(options, callback);
+      }
+      callback(new ConnectError(`no connection to ${where}: ${messageOf(reason)}`, { cause: error }), null);
     }) as unknown as Socket;
-    watchAttempts(socket);
+    socket.once('connectionAttemptTimeout', () => {
+      hasAttemptExpired = true;
+    });
     const ended = timeout.start((error) => socket.destroy(error));
   };
 }
@@ -119,7 +149,7 @@ function dialWithin(connector: Connector, timeout: ConnectTimeout, dial: Dial): 
             () => {},
           );
           callback(
-            new ConnectError(`no connection to ${hostname}:${number}: ${cause.message}`, { cause }),
+            new ConnectError(`no connection to ${hostname}:${number}: ${messageOf(cause)}`, { cause }),
             null,
           );
         },

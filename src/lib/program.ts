@@ -1,6 +1,5 @@
 // Runs a program that works until it is stopped. A signal, or the end of the parent process that started it with an IPC channel, stops it in
 // an orderly way; a second request ends it at once.
-import { reachDistantServers } from './distant-servers.ts';
 import { ConfigError } from './settings.ts';
 import { endRequests } from './signals.ts';
 import { printableLines } from './text.ts';
@@ -29,7 +28,6 @@ export function endOnSignalDuringStart(): void {
 /** Exits with 78 and a message for people if `start` rejects with ConfigError. */
 export async function runProgram(start: (environment: NodeJS.ProcessEnv) => Promise<Running>): Promise<void> {
   endOnSignalDuringStart();
-  reachDistantServers();
   let running: Running;
   try {
     running = await start(process.env);

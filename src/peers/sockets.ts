@@ -6,9 +6,9 @@ import { type LookupAddress, type LookupAllOptions, lookup as systemLookup } fro
 import { once } from 'node:events';
 import { connect, createServer, isIP, type LookupFunction, type Server, type Socket } from 'node:net';
 import type { TLSSocket, Server as TlsServer } from 'node:tls';
+import { messageOf } from '../errors.ts';
 import type { HostPort } from '../lib/addresses.ts';
 import { Deadline } from '../lib/deadline.ts';
-import { inConnectOrder, watchAttempts } from '../lib/distant-servers.ts';
 import { CONNECT_TIMEOUT_MS, CONNECTIONS_MAX, HANDSHAKE_TIMEOUT_MS, RESOLVE_TIMEOUT_MS } from './limits.ts';
 import type { TlsMaterial } from './types.ts';
 
@@ -48,7 +48,7 @@ export function dial(
         if (socket.destroyed) return;
         limit(CONNECT_TIMEOUT_MS, 'connection');
         const [first] = addresses ?? [];
-        if (error !== null || options.all) answer(error, addresses && inConnectOrder(name, addresses));
+        if (error !== null || options.all) answer(error, addresses);
         else if (first === undefined) answer(new Error(`${name} has no address`), []);
         else answer(null, first.address, first.family);
       });
@@ -57,8 +57,6 @@ export function dial(
       tls === null
         ? connect({ host, port, lookup })
         : nodeTls().connect({ host, port, lookup, ...TLS_OPTIONS, ...tls });
-    // The heartbeat thread dials too, where `reachDistantServers` does not apply.
-    watchAttempts(socket);
     const limit = (timeoutMs: number, what: string): void => {
       deadline?.clear();
       deadline = new Deadline(timeoutMs, () =>
@@ -78,7 +76,7 @@ export function dial(
       settle();
       // A failed socket may emit more errors while it closes. Only the first one matters.
       socket.on('error', () => {});
-      reject(error);
+      reject(error instanceof AggregateError ? new Error(messageOf(error), { cause: error }) : error);
     };
     const closed = (): void => failed(new Error('the connection was closed'));
     socket.on('error', failed);

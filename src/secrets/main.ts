@@ -1,7 +1,6 @@
 // The chart's Job for secrets.generate: `main.js PLAN LABELS`, both in JSON. Kubernetes repeats a failed run and ends a slow one.
 import type { V1Secret } from '@kubernetes/client-node';
 import { ApiClient } from '../kubernetes/index.ts';
-import { reachDistantServers } from '../lib/distant-servers.ts';
 import { generateSecrets, type Plan, type SecretData } from './generate.ts';
 
 const HTTP_NOT_FOUND = 404;
@@ -10,7 +9,6 @@ const [plan, labels] = process.argv.slice(2).map((text) => JSON.parse(text)) as 
   Plan,
   Record<string, string>,
 ];
-reachDistantServers();
 const api = new ApiClient({ namespace: null, load: (kubeConfig) => kubeConfig.loadFromCluster() });
 const { core, clientNode } = await api.loaded();
 

@@ -2,10 +2,11 @@
 // stops it in order, whether by a key, a signal, or the end of the program that reads the output.
 
 import { readFileSync } from 'node:fs';
+import { setDefaultAutoSelectFamilyAttemptTimeout } from 'node:net';
 import type { ReadStream } from 'node:tty';
 import { ConfigError } from '../config.ts';
 import { messageOf } from '../errors.ts';
-import { reachDistantServers } from '../lib/distant-servers.ts';
+import { DISTANT_ATTEMPT_TIMEOUT_MS } from '../lib/addresses.ts';
 import { EXIT_SOFTWARE } from '../lib/program.ts';
 import { endRequests } from '../lib/signals.ts';
 import { jsonLine, printableLines } from '../lib/text.ts';
@@ -27,7 +28,8 @@ const flags = defineFlags()
 await run(flags.parse().opts<StackFlags>());
 
 async function run(flags: StackFlags): Promise<void> {
-  reachDistantServers();
+  // The servers from which tools are downloaded may be far away.
+  setDefaultAutoSelectFamilyAttemptTimeout(DISTANT_ATTEMPT_TIMEOUT_MS);
   const keys = !flags.json && isInteractive();
   const { emit, help } = output(flags, keys);
   const stack = new Stack(flags, emit);

@@ -9,12 +9,11 @@ const RBAC = 'src/security/rbac.ts';
 const ROUTES = 'src/api/ingest/routes.ts';
 const RESOURCE = 'src/api/ingest/otlp/remote.ts';
 const ROUTING = 'src/service/routing.ts';
-const DISTANT = 'src/lib/distant-servers.ts';
+const CONNECT = 'src/client/connect.ts';
 
 const api = unit('api/request/remote-clusters');
 const files = unit('security/remote-tokens');
 const routing = unit('service/routing');
-const order = unit('lib/distant-servers');
 const logger = { tests: ['test/integration/security/remote-clusters.test.ts'] };
 const distant = { tests: ['test/integration/lib/distant-servers.test.ts'] };
 
@@ -131,38 +130,43 @@ export const REMOTE_MUTANTS = mutantsOf({
     'empty',
     routing,
   ],
-  'distant: programs keep the order of addresses': [
-    'src/lib/program.ts',
-    '  reachDistantServers();\n',
-    '',
-    distant,
-  ],
-  'distant: the client keeps the order of addresses': [
-    'src/client/connect.ts',
-    'lookup: lookupInOrder,',
-    '',
-    distant,
-  ],
   'distant: the client learns nothing from a failure': [
-    'src/client/connect.ts',
-    'watchAttempts(socket);',
-    '',
+    CONNECT,
+    'distantNames.add(hostname);',
+    'return callback(new ConnectError(where), null);',
     distant,
   ],
-  'distant: addresses without a route stay': [DISTANT, '&& lacksIpv6()', '&& false', order],
-  'distant: a name loses its only addresses': [DISTANT, 'rest.length > 0 && ', '', order],
-  'distant: the other family comes last': [DISTANT, 'others.slice(0, same.length)', 'others', order],
-  'distant: a near address stays last': [
-    DISTANT,
-    'isSlow() ? socket.remoteAddress : undefined',
-    'socket.remoteAddress',
-    order,
-  ],
-  'distant: a dead address comes last while a near server restarts': [
-    DISTANT,
-    "code === 'ECONNREFUSED'",
+  'distant: the client fails although it has time left': [
+    CONNECT,
+    'reason instanceof AggregateError',
     'false',
-    order,
+    distant,
   ],
-  'distant: a late refusal counts as a near server': [DISTANT, ' && !isSlow()', '', order],
+  'distant: a name stays distant': [CONNECT, 'distantNames.delete(hostname)', '', distant],
+  'distant: a dead address takes the whole deadline': [CONNECT, '0.4 * this.#minMs', 'Infinity', distant],
+  'distant: the client lists no addresses': [CONNECT, 'messageOf(reason)', 'reason.message', distant],
+  'distant: a peer lists no addresses': [
+    'src/peers/sockets.ts',
+    'error instanceof AggregateError',
+    'false',
+    distant,
+  ],
+  'distant: dlog gives up on an address early': [
+    'src/cli/main.ts',
+    'Timeout(DISTANT_ATTEMPT_TIMEOUT_MS)',
+    'Timeout(250)',
+    distant,
+  ],
+  'distant: the collector gives up on an address early': [
+    'src/shipping/sender.ts',
+    ': DISTANT_ATTEMPT_TIMEOUT_MS',
+    ': 250',
+    distant,
+  ],
+  'distant: the bucket client gives up on an address early': [
+    'src/bucket/s3-clients.ts',
+    ': DISTANT_ATTEMPT_TIMEOUT_MS',
+    ': 250',
+    distant,
+  ],
 });

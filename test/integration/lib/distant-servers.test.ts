@@ -1,15 +1,20 @@
-// A server that takes longer to connect than Node.js allows for an address that is not the last one.
+// Names with several addresses. Node.js gives up on each address but the last after 250 ms, which suits a dead server and not a distant one.
 import assert from 'node:assert/strict';
-import { spawn } from 'node:child_process';
+import { execFile } from 'node:child_process';
+import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { once } from 'node:events';
+import { createServer } from 'node:http';
 import { connect } from 'node:net';
 import { after, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { promisify } from 'node:util';
 import { Worker } from 'node:worker_threads';
+import { s3Stores } from '../../../src/bucket/s3-store.ts';
 import { Http } from '../../../src/client/http.ts';
+import { DISTANT_ATTEMPT_TIMEOUT_MS } from '../../../src/lib/addresses.ts';
+import { dial } from '../../../src/peers/sockets.ts';
+import { Sender } from '../../../src/shipping/sender.ts';
 import { freePorts } from '../../../src/stack/ports.ts';
-import { send } from '../../support/api.ts';
-import { eventually } from '../../support/eventually.ts';
 import { restoreLookup } from '../../support/far-name.js';
 import { programFile } from '../../support/programs.ts';
 
@@ -18,7 +23,7 @@ after(restoreLookup);
 const SERVER = `
   const { parentPort, workerData } = require('node:worker_threads');
   const server = require('node:http').createServer((request, reply) =>
-    reply.writeHead(200, { 'content-type': 'application/x-protobuf' }).end(),
+    reply.writeHead(200, { 'content-type': 'application/x-protobuf', connection: 'close' }).end(),
   );
   server.listen({ host: '127.0.0.1', port: 0, backlog: 1 }, () => {
     parentPort.postMessage(server.address().port);
@@ -27,7 +32,7 @@ const SERVER = `
 const BOTH_ADDRESSES = /127\.0\.0\.1:\d+, .*127\.255\.255\.255/;
 
 /** The kernel ignores new connections while the backlog is full. A client repeats its first packet after a second. */
-async function slowServer(t) {
+async function silentServer(t) {
   const gate = new Int32Array(new SharedArrayBuffer(4));
   const worker = new Worker(SERVER, { eval: true, workerData: gate, execArgv: [] });
   t.after(() => worker.terminate());
@@ -42,31 +47,91 @@ async function slowServer(t) {
     Atomics.store(gate, 0, 1);
     Atomics.notify(gate, 0);
   }
-  return { url: `http://far.test:${port}`, acceptLate };
+  return { port, url: `http://far.test:${port}`, acceptLate };
 }
 
-test('the client names both addresses of a failed connection, and then waits for the slow one', async (t) => {
-  const { url, acceptLate } = await slowServer(t);
-  const http = new Http(30_000);
+function getter(t, connectTimeoutMs: number, url: string): () => Promise<number> {
+  const http = new Http(connectTimeoutMs);
   t.after(() => http.close());
   const limits = { timeoutMs: 30_000, signal: t.signal };
-  const get = () => http.request(url, { method: 'GET', path: '/' }, limits, async ({ status }) => status);
-  await assert.rejects(get(), BOTH_ADDRESSES);
+  return () => http.request(url, { method: 'GET', path: '/' }, limits, async ({ status }) => status);
+}
+
+/** Counts the sockets that this thread opens from now on. */
+function countSockets(t): { count: number } {
+  const sockets = { count: 0 };
+  const onSocket = () => void sockets.count++;
+  subscribe('net.client.socket', onSocket);
+  t.after(() => unsubscribe('net.client.socket', onSocket));
+  return sockets;
+}
+
+test('the client reaches a distant server', async (t) => {
+  const { url, acceptLate } = await silentServer(t);
+  const get = getter(t, 30_000, url);
   const [status] = await Promise.all([get(), acceptLate()]);
   assert.equal(status, 200);
 });
 
-test('so does a program that opens its connections through a library', async (t) => {
-  const { url, acceptLate } = await slowServer(t);
+test('the client passes a dead address within its deadline', async (t) => {
+  const { port } = await silentServer(t);
+  const live = createServer((_, reply) => reply.end());
+  await once(live.listen(port, '127.0.0.2'), 'listening');
+  t.after(() => live.close());
+  assert.equal(await getter(t, 240, `http://pair.test:${port}`)(), 200);
+});
+
+test('after both attempt timeouts have failed, the client lists the addresses and tries the short one again', async (t) => {
+  const { url } = await silentServer(t);
+  const get = getter(t, 30_000, url);
+  const sockets = countSockets(t);
+  for (const count of [2, 4]) {
+    await assert.rejects(get(), BOTH_ADDRESSES);
+    assert.equal(sockets.count, count);
+  }
+});
+
+test('a refused connection is not repeated, and its error lists the addresses', async (t) => {
   const [port] = await freePorts(1);
-  const names = new URL('../../support/far-name.js', import.meta.url).href;
-  const relay = spawn(process.execPath, ['--import', names, programFile('relay'), String(port), url], {
-    stdio: 'inherit',
+  const sockets = countSockets(t);
+  await assert.rejects(getter(t, 30_000, `http://far.test:${port}`)(), { message: BOTH_ADDRESSES });
+  assert.equal(sockets.count, 1);
+  await assert.rejects(dial({ host: 'far.test', port }, null, t.signal), { message: BOTH_ADDRESSES });
+});
+
+test('the collector reaches a distant server', async (t) => {
+  const { url, acceptLate } = await silentServer(t);
+  const sender = new Sender({ settings: { endpoint: url }, headers: {} });
+  const sending = sender.sendOnce({ topic: 'pods', sender: 'one' }, { body: Buffer.alloc(1), count: 1 });
+  await Promise.all([assert.doesNotReject(sending), acceptLate()]);
+});
+
+function bucketAt(t, url: string, onRequest = () => {}) {
+  const { env } = process;
+  const credentials = { AWS_ACCESS_KEY_ID: 'id', AWS_SECRET_ACCESS_KEY: 'unused-secret' };
+  process.env = { AWS_ENDPOINT_URL: url, AWS_REGION: 'far', ...credentials };
+  t.after(() => {
+    process.env = env;
   });
-  t.after(() => relay.kill('SIGKILL'));
-  const post = () => send(`http://127.0.0.1:${port}/v1/logs`, { body: 'one' });
-  const { text } = await eventually('the relay listens', () => post().catch(() => null));
-  assert.match(text, BOTH_ADDRESSES);
-  const [{ status }] = await Promise.all([post(), acceptLate()]);
-  assert.equal(status, 200);
+  return s3Stores(t.signal, { request: onRequest, bytes() {} })('s3://logs/far');
+}
+
+test('the bucket client reaches a distant server at its first attempt', async (t) => {
+  const { url, acceptLate } = await silentServer(t);
+  const onRequest = t.mock.fn();
+  await Promise.all([bucketAt(t, url, onRequest).get('key'), acceptLate()]);
+  assert.equal(onRequest.mock.callCount(), 1);
+});
+
+test("the bucket client's error lists the addresses", async (t) => {
+  const [port] = await freePorts(1);
+  await assert.rejects(bucketAt(t, `http://far.test:${port}`).get('key'), { message: BOTH_ADDRESSES });
+});
+
+test('dlog raises the attempt timeout for the connections that libraries open', async () => {
+  const report =
+    "process.on('exit', () => console.error(process.getBuiltinModule('net').getDefaultAutoSelectFamilyAttemptTimeout()))";
+  const args = ['--import', `data:text/javascript,${report}`, programFile('cli'), '--version'];
+  const { stderr } = await promisify(execFile)(process.execPath, args);
+  assert.equal(Number(stderr), DISTANT_ATTEMPT_TIMEOUT_MS);
 });
