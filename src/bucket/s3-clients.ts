@@ -137,7 +137,11 @@ function handlerFor(proxy: string | null): NodeHttpHandler {
     proxyEnv: { HTTP_PROXY: proxy, HTTPS_PROXY: proxy },
     timeout: SILENCE_MS,
   };
-  const agent = { maxSockets: SOCKETS_MAX, autoSelectFamilyAttemptTimeout: DISTANT_ATTEMPT_TIMEOUT_MS, ...proxied };
+  const agent = {
+    maxSockets: SOCKETS_MAX,
+    autoSelectFamilyAttemptTimeout: DISTANT_ATTEMPT_TIMEOUT_MS,
+    ...proxied,
+  };
   return new NodeHttpHandler({
     connectionTimeout: SILENCE_MS,
     socketTimeout: SILENCE_MS,
