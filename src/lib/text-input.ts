@@ -7,7 +7,6 @@ export type Utf16 = 'utf-16le' | 'utf-16be';
 type Refuse = (problem: string) => Error;
 type Decode = (bytes: Buffer, hasMore: boolean) => Buffer;
 
-const LF = 0x0a;
 /** First bytes, in hex, that may be the beginning of a longer mark. No line end is among them, so no complete line waits for more input. */
 const PARTIAL_MARK = /^(|ef|efbb|fe|ff|fffe|fffe00|00|0000|0000fe)$/;
 
@@ -40,29 +39,14 @@ export function utf16Of(head: Buffer, refuse: Refuse): Utf16 | null {
   return mark.startsWith('feff') ? 'utf-16be' : null;
 }
 
-/**
- * Converts the chunks of one input to UTF-8, and drops its mark. Binary data can begin like a mark, so this throws unless the first line is
- * valid. Later damage becomes U+FFFD, because one broken character must not end a log.
- */
-export function utf16Decoder(encoding: Utf16, refuse: Refuse): Decode {
+/** Converts the chunks of one input to UTF-8, and drops the mark of UTF-16. A broken character becomes U+FFFD. Null converts nothing. */
+export function decoderFor(encoding: Utf16 | null): Decode {
+  if (encoding === null) return (bytes) => bytes;
   const decoder = new TextDecoder(encoding);
-  let isFirstLine = true;
-  let lastByte: number | undefined;
-  return (bytes, hasMore) => {
-    const text = decoder.decode(bytes, { stream: hasMore });
-    if (isFirstLine) {
-      const [line = ''] = text.split('\n', 1);
-      isFirstLine = line.length === text.length;
-      lastByte = bytes.at(-1) ?? lastByte;
-      const hasOneByteLineEnd = isFirstLine && !hasMore && lastByte === LF;
-      if (line.includes('\ufffd') || hasOneByteLineEnd)
-        throw refuse('is marked as UTF-16, but its first line is not valid UTF-16: save it as UTF-8');
-    }
-    return Buffer.from(text);
-  };
+  return (bytes, hasMore) => Buffer.from(decoder.decode(bytes, { stream: hasMore }));
 }
 
-/** The text of a stream. Throws for UTF-32, for invalid UTF-16, and for known binary files unless `mayBeBinary`. */
+/** The text of a stream. Throws for UTF-32, and for known binary files unless `mayBeBinary`. */
 export async function* textIn(
   input: AsyncIterable<Buffer | string>,
   refuse: Refuse,
@@ -80,13 +64,9 @@ export async function* textIn(
     if (PARTIAL_MARK.test(head.toString('hex', 0, 4))) continue;
     const kind = mayBeBinary ? undefined : binaryKindOf(head);
     if (kind) throw refuse(`is ${kind}: pipe its text in, such as from zcat, or keep its bytes with --whole`);
-    decode = decoderFor(head, refuse);
+    decode = decoderFor(utf16Of(head, refuse));
     yield decode(withoutMark(head), true);
   }
-  yield decode === null ? decoderFor(head, refuse)(head, false) : decode(Buffer.alloc(0), false);
-}
-
-function decoderFor(head: Buffer, refuse: Refuse): Decode {
-  const encoding = utf16Of(head, refuse);
-  return encoding === null ? (bytes) => bytes : utf16Decoder(encoding, refuse);
+  if (decode === null) yield decoderFor(utf16Of(head, refuse))(head, false);
+  else yield decode(Buffer.alloc(0), false);
 }

@@ -1,6 +1,6 @@
 // The text of a body of lines. UTF-16 becomes UTF-8 if a byte order mark or the charset declares it. All other bytes stay as they are.
 import { LoggerError } from '../../errors.ts';
-import { binaryKindOf, type Utf16, utf16Decoder, utf16Of, withoutMark } from '../../lib/text-input.ts';
+import { binaryKindOf, decoderFor, type Utf16, utf16Of, withoutMark } from '../../lib/text-input.ts';
 import type { Steps } from '../../lib/turns.ts';
 
 const STEP_BYTES = 64 * 1024;
@@ -8,19 +8,17 @@ const SEND_TEXT = 'send its text, or name gzip or zstd in the header field Conte
 
 const refuse = (problem: string): Error => new LoggerError('unsupported-media-type', `the body ${problem}`);
 
-/** Without a byte order mark. Throws unsupported-media-type for UTF-32, for invalid or undeclared UTF-16, and for known binary files. */
+/** Without a byte order mark. Throws unsupported-media-type for UTF-32 and for known binary files. */
 export function* textOf(body: Buffer, contentType: string): Steps<Buffer> {
   const unmarked = withoutMark(body);
   if (unmarked !== body) return unmarked;
   const encoding = utf16Of(body, refuse) ?? charsetOf(contentType, body);
   if (encoding === null) {
-    if (hasTwoByteEnds(body))
-      throw refuse('is UTF-16 without a byte order mark: add charset=utf-16le or utf-16be to Content-Type');
     const kind = binaryKindOf(body);
     if (kind) throw refuse(`is ${kind}: ${SEND_TEXT}`);
     return body;
   }
-  const decode = utf16Decoder(encoding, refuse);
+  const decode = decoderFor(encoding);
   const pieces: Buffer[] = [];
   for (let at = 0; at < body.length; at += STEP_BYTES) {
     pieces.push(decode(body.subarray(at, at + STEP_BYTES), at + STEP_BYTES < body.length));
@@ -35,11 +33,4 @@ function charsetOf(contentType: string, body: Buffer): Utf16 | null {
   if (charset === null) return null;
   const isBigEndian = charset[1] === undefined ? body[0] === 0 : charset[1].toLowerCase() === 'be';
   return isBigEndian ? 'utf-16be' : 'utf-16le';
-}
-
-/** Whether the first character and the last line end have two bytes each. Split at single bytes, such lines would be unreadable. */
-function hasTwoByteEnds(body: Buffer): boolean {
-  if (body.length % 2 !== 0) return false;
-  const tail = body.subarray(-2).toString('hex');
-  return (body[1] === 0 && tail === '0a00') || (body[0] === 0 && tail === '000a');
 }

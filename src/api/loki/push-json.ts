@@ -1,8 +1,8 @@
 // A push as JSON: {"streams": [{"stream": {NAME: VALUE}, "values": [[NANOSECONDS, LINE, {NAME: VALUE}]]}]}.
 import { HalfSurrogate, NotJson, TOKEN } from '../../contract/json-reader.ts';
 import { JsonScanner } from '../../contract/json-scanner.ts';
+import { withoutMark } from '../../lib/text-input.ts';
 import type { Steps } from '../../lib/turns.ts';
-import { withoutMark } from '../request/records.ts';
 import { addPair, malformed, type Pairs, type PushWriter } from './push.ts';
 
 const NULL = Buffer.from('null');

@@ -81,8 +81,6 @@ function refuseEmpty(body: Buffer): void {
   if (body.length === 0) throw new LoggerError('invalid-record', 'the body is empty');
 }
 
-export { withoutMark };
-
 const recordTooLarge = (
   place: string,
   record: number,

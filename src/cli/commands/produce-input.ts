@@ -25,7 +25,7 @@ const MAX_JSON_BYTES = 2 * BODY_MAX_BYTES;
 const SET_BY_LEADER = ['partition', 'offset', 'timestamp', 'epoch'];
 const CR = 0x0d;
 const OPEN_BRACE = 0x7b;
-const HEAD_BYTES = 1024;
+const HEAD_BYTES = 1023;
 
 export const produceCommand = (dlog: Parent) =>
   dlog
@@ -34,7 +34,7 @@ export const produceCommand = (dlog: Parent) =>
     .description(
       `Appends each argument as a record. Without arguments, or with -, appends each line of stdin. Every record is stored exactly once and in order, even if the leader changes. Fails if no record is acknowledged within --timeout.
 
-Lines end with LF or CR LF, which is not part of the record. A byte order mark is removed, and UTF-16 input that begins with one is converted to UTF-8, or rejected if its first line is invalid. If --file is a single JSON array that contains objects or spans several lines, each element becomes a record. A compressed file or an archive is rejected. --whole and --delimiter turn off this handling of arrays, compressed files and archives. All other bytes are sent unchanged, even if they are not valid UTF-8. A record of more than 64 MiB is rejected as record-too-large.
+Lines end with LF or CR LF, which is not part of the record. A byte order mark is removed, and UTF-16 input that begins with one is converted to UTF-8. If --file is a single JSON array that contains objects or spans several lines, each element becomes a record. A compressed file or an archive is rejected. --whole and --delimiter turn off this handling of arrays, compressed files and archives. All other bytes are sent unchanged, even if they are not valid UTF-8. A record of more than 64 MiB is rejected as record-too-large.
 
 With --non-blocking, dlog keeps reading until its input ends, so it never blocks or breaks the program that writes to the pipe. It truncates long lines and skips blank lines. During an outage, it buffers up to 16 MiB, and then drops further lines and reports the loss.`,
     )
@@ -94,23 +94,16 @@ export interface Part {
   readonly bytes: number;
 }
 
-/** The decoder must not see the input end after the first chunk, which may stop in the middle of a character. */
-async function headOf(file: string, refuse: (problem: string) => Error): Promise<string> {
-  for await (const chunk of textIn(createReadStream(file, { highWaterMark: HEAD_BYTES }), refuse))
-    return chunk.toString();
-  return '';
-}
-
 /** The records of a file that is JSON as a whole. None for other files, most of which it does not load. */
 async function jsonValuesIn(file: string, refuse: (problem: string) => Error): Promise<Buffer[]> {
+  const read = (end: number): Promise<Buffer> => buffer(textIn(createReadStream(file, { end }), refuse));
   // A pipe has no size, and can be read only once.
   const { size } = await stat(file);
-  const head = size > 0 ? await headOf(file, refuse) : '';
+  const head = size > 0 ? (await read(HEAD_BYTES)).toString() : '';
   if (size > BODY_MAX_BYTES && /^\s*\[\s*\n/.test(head))
     throw refuse("is too large an array: use jq -c '.[]'");
   if (size > BODY_MAX_BYTES || !/^\s*(\[\s*([[{"]|[\d.-]+\s*,)|\{\s*\n)/.test(head)) return [];
-  const text = await buffer(textIn(createReadStream(file, { end: size }), refuse));
-  const values: Buffer[] = [];
+  const [text, values] = [await read(size), [] as Buffer[]];
   if (atOnce(isJson(text))) atOnce(splitJson(text, (value) => values.push(value)));
   // A line such as `[1798621201,"a",1]` is one row of a log, whether or not the file has a second one yet.
   const isRow = values.some((value) => value[0] !== OPEN_BRACE) && !text.toString().trim().includes('\n');

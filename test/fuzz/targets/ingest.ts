@@ -1,4 +1,4 @@
-// The parsers of the routes for shippers. Lines are refused only for their encoding. OTLP is refused as malformed, or becomes JSON.
+// The parsers of the routes for shippers. Lines are never refused for their content. OTLP is refused as malformed, or becomes JSON.
 import assert from 'node:assert/strict';
 import * as fc from 'fast-check';
 import { JSON_ENCODING, PROTOBUF_ENCODING, readNodes } from '../../../src/api/ingest/otlp/index.ts';
@@ -42,21 +42,12 @@ export const lines = target({
     const isUtf32 = /^(fffe0000|0000feff)/.test(body.toString('hex', 0, 4));
     const kind = binaryKindOf(body);
     const isUtf16 = /utf-16/.test(type) || /^(fffe|feff)/.test(body.toString('hex', 0, 2));
-    const isUndeclared = !isUtf16 && /^((..00.*)?0a00|(00.*)?000a)$/.test(body.toString('hex'));
     let values: readonly Buffer[];
     try {
       ({ values } = linesIn(body, type, RECORD_BYTES));
     } catch (error) {
-      if (error.code !== 'unsupported-media-type') throw error;
-      if (isUtf32 || isUndeclared || kind !== undefined) return;
-      assert.ok(isUtf16, `text is refused: ${error.message}`);
-      const [line = ''] = new TextDecoder(
-        /^(feff|00)/.test(body.toString('hex', 0, 2)) ? 'utf-16be' : 'utf-16le',
-      )
-        .decode(body)
-        .split('\n');
-      assert.ok(body.at(-1) === 0x0a || line.includes('\ufffd'), 'valid UTF-16 is refused');
-      return;
+      if (error.code === 'unsupported-media-type' && (isUtf32 || kind !== undefined)) return;
+      throw error;
     }
     assert.ok(!isUtf32, 'UTF-32 is refused');
     assert.ok(kind === undefined || isUtf16, `a body that is ${kind} is refused`);

@@ -41,18 +41,11 @@ test('text in Windows-1252 is unchanged', async () => {
   for (const size of [1, 99]) assert.deepEqual(await read(bytes, size), bytes);
 });
 
-test('bytes that only begin like UTF-16 are refused', async () => {
-  const long = `fffe${'61620a'.repeat(3000)}`;
-  for (const hex of ['fffe410a420a', 'fffe0a41420a43', 'feff41420a43440a', 'fffe00d80a00', 'fffe00', long])
-    for (const size of [1, 9999])
-      await assert.rejects(read(Buffer.from(hex, 'hex'), size), /first line is not valid UTF-16/, hex);
-});
-
-test('a broken character after the first line of UTF-16 costs only itself', async () => {
+test('a broken character of UTF-16 costs only itself', async () => {
   for (const save of [SAVED['UTF-16LE'], SAVED['UTF-16BE']])
     for (const size of [1, 99]) {
-      const cutOff = save('one\nt\ud83dwo\nthree').subarray(0, -1);
-      assert.equal(String(await read(cutOff, size)), 'one\nt\ufffdwo\nthre\ufffd');
+      const cutOff = save('o\ud83dne\ntwo').subarray(0, -1);
+      assert.equal(String(await read(cutOff, size)), 'o\ufffdne\ntw\ufffd');
     }
 });
 

@@ -103,7 +103,7 @@ test('byte order marks are dropped and UTF-16 becomes UTF-8', () => {
   assert.deepEqual(texts('\ufeff[1,2]'), ['1', '2']);
 });
 
-test('UTF-16 without a mark is converted if the charset names it, and refused otherwise', () => {
+test('UTF-16 without a mark is converted only if the charset names it', () => {
   const little = Buffer.from('é\r\n', 'utf16le');
   const big = Buffer.from(little).swap16();
   for (const [body, charset] of [
@@ -113,7 +113,7 @@ test('UTF-16 without a mark is converted if the charset names it, and refused ot
     [big, 'utf-16'],
   ]) {
     assert.deepEqual(texts(body, `text/plain; charset=${charset}`), ['é']);
-    assert.throws(() => linesIn(body), { code: 'unsupported-media-type', message: /add charset=/ });
+    assert.ok(linesIn(body).values[0].includes(0xe9), 'without the charset, the bytes are unchanged');
   }
   assert.deepEqual(texts(Buffer.from('一', 'utf16le'), 'text/plain; charset=utf-16le'), ['一']);
 });
@@ -121,14 +121,6 @@ test('UTF-16 without a mark is converted if the charset names it, and refused ot
 test('a byte order mark outranks the charset', () => {
   for (const body of ['\ufeffé', Buffer.from('\ufeffé', 'utf16le')])
     assert.deepEqual(texts(body, 'text/plain; charset=utf-16be'), ['é']);
-});
-
-test('bytes that are wrongly marked as UTF-16 are refused', () => {
-  const refusal = { code: 'unsupported-media-type', message: /not valid UTF-16/ };
-  for (const text of ['one\n', 'three', 'four\n']) {
-    assert.throws(() => linesIn(Buffer.from(`\xff\xfe${text}`, 'latin1')), refusal);
-    assert.throws(() => linesIn(text, 'text/plain; charset=utf-16'), refusal);
-  }
 });
 
 test('UTF-32 is refused by its name', () => {
