@@ -6,7 +6,7 @@ import { cached } from '../../src/stack/tools/tool.ts';
 import { runGo } from './go.ts';
 import { hashOf } from './kafka.ts';
 
-export const COLLECTOR_MODULE = join(import.meta.dirname, 'collector');
+const COLLECTOR_MODULE = join(import.meta.dirname, 'collector');
 /** In CI, the build gets only the processor time that the tests leave. */
 const BUILD_TIMEOUT_MS = 3_600_000;
 const FLAGS = ['-trimpath', '-ldflags=-s -w'];

@@ -1,6 +1,6 @@
 export { CONSUL_VERSION, type ConsulVersion } from '../../src/stack/tools/consul.ts';
 export { run } from '../../src/stack/tools/tool.ts';
-export { buildCollector, COLLECTOR_MODULE } from './collector.ts';
+export { buildCollector } from './collector.ts';
 export { goModule, runGo } from './go.ts';
 export {
   buildGo,
