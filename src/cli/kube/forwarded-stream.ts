@@ -2,6 +2,7 @@
 // The protocol needs one WebSocket for each connection.
 import { Duplex, Readable, Writable } from 'node:stream';
 import type { KubeConfig, PortForward } from '@kubernetes/client-node';
+import { messageOf } from '../../errors.ts';
 
 export interface ForwardTarget {
   readonly namespace: string;
@@ -70,7 +71,7 @@ export async function forward(
 
 /** `ws` rejects with an event instead of an error, with the status in its message. */
 function refusalIn(event: unknown, pod: string): Error {
-  const message = String((event as { message?: unknown }).message ?? event);
+  const message = messageOf((event as { error?: unknown }).error ?? event);
   const status = /unexpected server response: (\d{3})/i.exec(message)?.[1];
   return status === undefined
     ? new Error(message, { cause: event })
