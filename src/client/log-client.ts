@@ -477,17 +477,6 @@ export class LogClient implements AsyncDisposable {
     await this.connection.exchange(call, policy);
   }
 
-  /** Raises the format level for good, and returns the log's level. Rejects with ClientError: topics-unsupported and others. */
-  async raiseFormat(level: number, { signal }: CallOptions = {}): Promise<number> {
-    const path = `/api/v1/format?level=${level}`;
-    const call = {
-      ...jsonCall<{ level: number }>(path, this.#timeoutMs, { level: whole }),
-      method: 'POST',
-    } as const;
-    const policy = { signal, leaderOnly: true, repeatable: true, final: ['topics-unsupported'] };
-    return (await this.connection.exchange(call, policy)).value.level;
-  }
-
   /** Returns the current and the requested members, as the leader knows them. */
   async membership({ signal }: CallOptions = {}): Promise<Membership> {
     const call = jsonCall<Membership>('/api/v1/members', this.#timeoutMs, MEMBERSHIP);

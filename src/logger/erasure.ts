@@ -3,15 +3,7 @@
 import { readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import type { ErasurePlan, ErasureScope, ErasureState } from '../contract/index.ts';
 import { LoggerError } from '../errors.ts';
-import {
-  BEGIN_PACKS,
-  erasureIn,
-  FORMAT,
-  isSetAside,
-  LOG_DIRECTORY,
-  noteErasure,
-  requestedIn,
-} from '../log/index.ts';
+import { BEGIN_PACKS, erasureIn, isSetAside, LOG_DIRECTORY, noteErasure, requestedIn } from '../log/index.ts';
 import type { Searches } from '../search/index.ts';
 import type { LoggerService } from '../service/index.ts';
 import type { Cluster, LoggerContext } from './cluster.ts';
@@ -20,7 +12,6 @@ import type { Storage } from './storage.ts';
 
 /** Has the id of the last erasure on this volume, which spares a log that is set aside later. */
 const ERASED_FILE = 'erased';
-const NEEDS_PACKS = `erasing needs format ${FORMAT.packs} and does not raise it: a retention.ms for any topic does`;
 const IS_DOWN = 'is down, and erases its volume when it returns';
 const IS_SILENT = 'does not answer';
 /** Stored data: see `hasSkippedTombstones`. */
@@ -87,16 +78,11 @@ export class Eraser {
     const log = this.#log;
     await replicated.confirmLeadership();
     const { committed } = log.tables;
-    // A trim raises the level by itself.
-    if (committed.format < FORMAT.packs && scope.through === undefined)
-      throw new LoggerError('topics-unsupported', NEEDS_PACKS);
     const last = erasureIn(committed);
     const earlier = last?.topics.find((one) => one.name === name);
     const parts = { log, cleaner: storage.cleaner, defaultTopic: service.topics.default.name };
     const { topic, partitions, isNew } = await requestFor(parts, name, scope, earlier);
     const needsTrim = partitions.some(({ first, erased }) => erased.some(({ to }) => to > first));
-    if (committed.format < FORMAT.packs && !needsTrim)
-      throw new LoggerError('topics-unsupported', NEEDS_PACKS);
     const hasBucket = committed.bucket !== null;
     const isLast = last !== undefined && earlier?.request === last.id;
     const isCovered = isLast ? outcomeOf(last, hasBucket) !== 'failed' : earlier?.isDone === true;

@@ -64,12 +64,6 @@ const FAULTS: Faults = {
   'an erasure leaves files of the table': ['src/export/export.ts', 'await this.#erase();', '', table],
   'an erasure takes the files of a later topic': ['src/export/saved-log.ts', 'createdAt < at && ', '', table],
   'an erasure leaves the index': ['src/search/blocks/indexes.ts', '{erasedBelow ? ', '{false ? ', index],
-  'an erasure raises the format level': [
-    ERASER,
-    'committed.format < FORMAT.packs && scope.through === undefined',
-    'false',
-    logger,
-  ],
   'an erasure deletes a quarantine too early': [ERASER, " || replicated.catchUp !== 'current'", '', logger],
   'an erasure deletes a later quarantine': [ERASER, '!== String(id)) {', "!== 'never') {", logger],
   'an erasure takes the partitions of pods.shop-2 for pods.shop': [

@@ -148,8 +148,7 @@ export function loggerOf(given, options = {}) {
       return {
         next: (isLate) => withStoppedCpuClock(() => engine.next(id, isLate)),
         aggregation: () => engine.aggregation(id),
-        // The engines of earlier releases have no top lines.
-        aggregatedHits: async () => engine.aggregatedHits?.(id) ?? [],
+        aggregatedHits: async () => engine.aggregatedHits(id),
         [Symbol.dispose]: () => engine.close(id),
       };
     },

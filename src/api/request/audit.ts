@@ -10,7 +10,7 @@ import { READS } from './head.ts';
 /** A request that lasts longer, such as a live tail, gets a line with the outcome `open` besides that at its end. */
 const OPEN_AFTER_MS = 5000;
 /** A topic's settings include its retention. */
-const DELETING = /^(deleteTopic|deleteRecords|erase|alterTopic|rebuildRegister|giveUp|raiseFormat)/;
+const DELETING = /^(deleteTopic|deleteRecords|erase|alterTopic|rebuildRegister|giveUp)/;
 const SEARCHING = /^(search|loki)/;
 const REFUSALS: readonly string[] = ['unauthorized', 'forbidden', 'access-unavailable'];
 /** Only these are logged, since a client may put a token into another. */

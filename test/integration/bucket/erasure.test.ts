@@ -362,7 +362,7 @@ test('what a tombstone has deleted leaves both indexes and the table, whichever 
 
   await produce(cluster, 'users', [{ key: `user-${LEAK}`, value: null }]);
   assert.notEqual((await cluster.leader()).id, older.id);
-  const erased = /^erased the records that tombstones have deleted in users/;
+  const erased = /^erased the records that tombstones have deleted in users/m;
   assert.match(await succeeds('erase', 'users', '--table', table), erased);
   assert.deepEqual([await copiesAt(url), await copiesAt(table)], [[], []]);
   for (const logger of loggers.all) {

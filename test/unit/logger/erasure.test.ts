@@ -25,12 +25,14 @@ async function requested(more = {}) {
   return { ...parts, eraser };
 }
 
-test('a log below the level of packs is refused, and stays as it is', async () => {
+test('a refused request changes nothing, and a log that has never had packs can be erased', async () => {
   const parts = await cleanedLog();
+  const eraser = eraserFor(parts);
   await parts.write(1);
-  await assert.rejects(eraserFor(parts).begin('gone'), { code: 'topics-unsupported' });
-  assert.equal(parts.log.end, 1);
-  assert.equal((await eraserFor(parts).state()).topic, null);
+  await assert.rejects(eraser.begin('gone'), { code: 'unknown-topic' });
+  assert.deepEqual([parts.log.end, (await eraser.state()).topic], [1, null]);
+  await eraser.begin('gone', { deleted: true });
+  assert.equal((await eraser.state()).topic, 'gone');
 });
 
 test('the state names each logger that is not done, and why it cannot be reached', async () => {
