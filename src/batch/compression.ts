@@ -68,7 +68,7 @@ export function decompress(
 }
 
 // gzip and zstd, by Node's zlib. It ignores bytes after the end; clients would read them, or fail. So a client's batch must be exactly
-// one frame. The log may have batches of several zstd frames, which 0.8.0 accepts on Node 24.24.
+// one frame. Stored data: the log may have batches of several zstd frames, which 0.8.0 accepted on Node 24.24.
 
 const notOneFrame = (): RangeError => new RangeError('it is not exactly one compressed frame');
 

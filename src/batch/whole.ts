@@ -66,7 +66,7 @@ function* eachBatch(stored: readonly Buffer[]): Generator<Buffer, void, undefine
   for (const buffer of stored) for (const { bytes } of batchesOf(buffer)) yield bytes;
 }
 
-/** A damaged batch stays as it is, because a new CRC would hide the damage. So does a malformed one, which earlier versions have stored. */
+/** A damaged batch stays as it is, because a new CRC would hide the damage. Stored data: so does a malformed one, which early versions accepted. */
 async function wholePart(batch: Buffer, from: number, maxBytes: number): Promise<Buffer> {
   if (crc32c(batch.subarray(FIELD.attributes)) !== crcOf(batch)) return batch;
   try {

@@ -15,7 +15,7 @@ function replaces(one: Backup, other: Backup): boolean {
   if (one === other || one.cluster !== other.cluster) return false;
   if (isBlank(other)) return !isBlank(one) || one.timeMs > other.timeMs;
   if (one.origin === other.key) return true;
-  // Whoever restored `one` after `other` had stopped has chosen between them. Backups of 0.3.0 have only the day.
+  // Whoever restored `one` after `other` had stopped has chosen between them. Stored data: backups of 0.3.0 have only the day.
   if (one.origin !== null && other.timeMs < (one.beganMs ?? dayOf(folderOf(one.key)))) return true;
   // An original that has outlived its trial.
   return (

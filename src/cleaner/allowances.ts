@@ -3,7 +3,7 @@
 // smaller one grows. Growth that lasts for days becomes part of the allowance, so in the end every topic can have an equal part.
 //
 // The allowances are a hidden setting of the topic with the budget. So they are replicated without a format level, and every leader
-// decides the same. Version 0.6.0 reads and writes the same record, without `otherBytes` and `sample`.
+// decides the same. Stored data: 0.6.0 wrote the same record without `otherBytes` and `sample`.
 import { fairShareOf, sumOf } from './policy.ts';
 
 const HOUR_MS = 3_600_000;

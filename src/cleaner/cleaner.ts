@@ -199,7 +199,7 @@ export class Cleaner {
     );
   }
 
-  /** Merges the small batches that are due, which begins the packs and raises the format level. A null order forbids it. */
+  /** Merges the small batches that are due, which begins the packs. A null order forbids it. */
   async merge(order: MergeOrder | null, retention?: LogRetention): Promise<void> {
     if (order === null || !this.#leads) {
       this.#unmergedBytes = 0;

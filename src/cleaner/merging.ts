@@ -115,7 +115,7 @@ export class Merging {
   /** In the arena. Null unless it is valid, and smaller than `belowBytes`. */
   async #decompressed(batch: Buffer, belowBytes: number): Promise<Buffer | null> {
     const plain = await plainBatch(batch).catch((error: unknown) => {
-      // Earlier versions have stored malformed frames.
+      // Stored data: early versions accepted malformed frames.
       if (error instanceof RangeError) return null;
       throw error;
     });

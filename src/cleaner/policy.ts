@@ -41,29 +41,17 @@ export interface KeepSettings extends Retention {
   readonly store?: string;
 }
 
-/** `unheard`: not connected since this logger started. `older`: its version does not announce its settings. */
-export type MemberSettings = KeepSettings | 'unheard' | 'older';
-
-export interface LogState {
-  readonly hasBucket: boolean;
-  /** The volume is full or nearly so. */
-  readonly isTight: boolean;
-}
+/** `unheard`: not connected since this logger started. */
+export type MemberSettings = KeepSettings | 'unheard';
 
 const KEEP_ALL: Retention = { maxBytes: 0, maxAgeMs: 0, bucketAgeMs: 0, historyMs: Infinity };
 
 /** For each limit, the lowest value by which a majority of the members would delete. `members` includes this logger. */
-export function agreedRetention(
-  own: KeepSettings,
-  members: readonly MemberSettings[],
-  log: LogState,
-): Retention {
+export function agreedRetention(members: readonly MemberSettings[], hasBucket: boolean): Retention {
   const wishOf = (member: MemberSettings): Retention => {
-    // A long rollout must not fill the volumes, so older loggers then count as agreeing.
-    if (member === 'older' && log.isTight) return wishOf(own);
-    if (typeof member === 'string') return KEEP_ALL;
+    if (member === 'unheard') return KEEP_ALL;
     // With a bucket, the limits are meant for the volume alone. Until the log has that bucket, they would delete records.
-    return member.bucket === 'set' && !log.hasBucket ? KEEP_ALL : member;
+    return member.bucket === 'set' && !hasBucket ? KEEP_ALL : member;
   };
   const wishes = members.map(wishOf);
   const agreed = (limitOf: (wish: Retention) => number): number =>
@@ -81,28 +69,28 @@ export function agreedRetention(
 }
 
 /**
- * Records then leave every volume, so a majority must have a bucket, and no majority may have another one. An older logger cannot
- * say, and would take its bucket alone. Members may each have their own endpoint for one store.
+ * Records then leave every volume, so a majority must have a bucket, and no majority may have another one. Members
+ * may each have their own endpoint for one store.
  */
 export function takesBucket(own: KeepSettings, members: readonly MemberSettings[]): boolean {
   const isMajority = (has: (member: MemberSettings) => boolean): boolean =>
     members.filter(has).length >= majorityOf(members.length);
   const storeOf = (member: MemberSettings): string | undefined =>
-    typeof member === 'string' ? undefined : member.store;
+    member === 'unheard' ? undefined : member.store;
   const others = members.map(storeOf).filter((store) => store !== undefined && store !== own.store);
   return (
-    isMajority((member) => member === 'older' || (member !== 'unheard' && member.bucket === 'set')) &&
+    isMajority((member) => member !== 'unheard' && member.bucket === 'set') &&
     !others.some((store) => isMajority((member) => member === 'unheard' || storeOf(member) === store))
   );
 }
 
 /** It takes every member, because nothing brings those records back. */
 export const leavesBucket = (members: readonly MemberSettings[]): boolean =>
-  members.length > 0 && members.every((member) => typeof member !== 'string' && member.bucket === 'off');
+  members.length > 0 && members.every((member) => member !== 'unheard' && member.bucket === 'off');
 
 /** False if this logger may be the odd one out, whose bucket only looks emptied. */
 export const sharesStore = (own: KeepSettings, members: readonly MemberSettings[]): boolean =>
-  members.filter((member) => typeof member !== 'string' && member.store === own.store).length >=
+  members.filter((member) => member !== 'unheard' && member.store === own.store).length >=
   majorityOf(members.length);
 
 /** Infinity means no limit. */

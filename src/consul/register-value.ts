@@ -7,7 +7,7 @@ import type { Member, MembersVersion } from '../replica/index.ts';
 import { RegisterMalformed } from './errors.ts';
 import type { LeaderEntry, RegisterValue } from './types.ts';
 
-/** The format that older versions write. */
+/** Stored data: the earliest registers have no `membersVersion`. */
 type Unversioned = Omit<RegisterValue, 'membersVersion'> & { readonly membersVersion?: MembersVersion };
 
 /** Throws RegisterMalformed, which names the key and the first problem. */

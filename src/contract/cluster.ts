@@ -59,6 +59,7 @@ export const WARNING_CODES = [
   'remote-node-silent',
   'majority-on-one-node',
   'remote-token-invalid',
+  'member-too-old',
 ] as const;
 export type WarningCode = (typeof WARNING_CODES)[number];
 
@@ -174,11 +175,10 @@ export const STATUS = object(
     warnings: {
       type: 'array',
       items: WARNING,
-      description:
-        'What needs an operator, on this logger and on those connected to it. Older loggers omit it',
+      description: 'What needs an operator, on this logger and on those connected to it',
     },
   },
-  ['warnings', 'bucket', 'open', 'criticalNodes', 'risks', 'outdatedIndexBlocks'],
+  ['bucket', 'open', 'criticalNodes', 'risks', 'outdatedIndexBlocks'],
 );
 export interface Status extends ValueOf<typeof STATUS> {}
 

@@ -35,7 +35,7 @@ export interface Joined {
 
 export interface SyncRequest extends MemberIdentity {
   readonly generation: number;
-  /** Null in older versions. */
+  /** Null in older versions of Kafka's protocol. */
   readonly protocolType: string | null;
   readonly protocol: string | null;
   /** Only from the leader. */

@@ -231,7 +231,6 @@ export class Coordinator {
       // The table ignores a whole command with a name that no topic can have.
       if (kept.has(topic) || topic === '' || topic.length > ID_MAX_CHARS) continue;
       const count = existing[indexOf(existing).get(topic) ?? -1]?.partitions ?? 1;
-      // Naming a partition raises the format level, so it is left out where there is only one.
       if (partition === undefined || (partition === 0 && count === 1)) topics.add(topic);
       else if (partition < count) partitions.push({ topic, partition });
     }

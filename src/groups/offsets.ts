@@ -4,7 +4,7 @@
 /** What a group has committed in one partition. */
 export interface CommittedOffset {
   readonly topic: string;
-  /** Absent for partition 0, which needs no higher format level then. */
+  /** Absent for partition 0. */
   readonly partition?: number;
   /** The next record to read. */
   readonly offset: number;

@@ -45,7 +45,7 @@ export interface RoutingParts {
 /** A follower that the Service could route to. */
 export interface RoutableMember {
   readonly id: string;
-  /** Older loggers send none, so only their pods are known. */
+  /** Undefined outside Kubernetes, and without a recent one. Then only its pod is known. */
   readonly report: RouteReport | undefined;
 }
 

@@ -45,7 +45,6 @@ export const nullable =
   (value) =>
     value === null || check(value);
 
-/** For fields that older loggers omit. */
 export const optional =
   (check: Check): Check =>
   (value) =>

@@ -19,7 +19,7 @@ const CHUNK_BYTES_MAX = 8 * 1024 * 1024;
 
 /**
  * Node 24.21 appends this to a zstd frame that ends exactly with a chunk of output: `processCallback` and `processChunkSync` in lib/zlib.js
- * call the compressor again whenever the chunk is full. 0.3.0 has stored such batches.
+ * call the compressor again whenever the chunk is full. Stored data: 0.3.0 wrote such batches.
  */
 export const EMPTY_FRAME = Buffer.from('28b52ffd2000010000', 'hex');
 

@@ -82,11 +82,8 @@ export class Storage {
 
   /** The retention that is in force. */
   readonly retention = (): Retention => {
-    const { log, own, members } = this.#parts;
-    return agreedRetention(own, members(), {
-      hasBucket: log.tables.committed.bucket !== null,
-      isTight: log.isTight,
-    });
+    const { log, members } = this.#parts;
+    return agreedRetention(members(), log.tables.committed.bucket !== null);
   };
 
   /** Why the budgets of these topics do not fit into the log; null if they do. */

@@ -9,14 +9,14 @@ import { keepTopics, type Service } from '../service/index.ts';
 import type { Agreements } from './agreements/index.ts';
 import type { Cluster, LoggerContext } from './cluster.ts';
 import { agreedTopics } from './declared-topics.ts';
-import { routeCheck, topicsCheck } from './health/checks.ts';
+import { releaseCheck, routeCheck, topicsCheck } from './health/checks.ts';
 import { checkHealth } from './health/index.ts';
 
 /** Starts the periodic work, and follows the members that the StatefulSet wants. */
 export function keepUp(
   context: LoggerContext,
   { api, wantedMembers }: Kubernetes,
-  { replicated, history, reports, label, routing }: Cluster,
+  { replicated, history, reports, label, routing, transport }: Cluster,
   service: Service,
   { declare }: Agreements,
   stack: AsyncDisposableStack,
@@ -61,7 +61,7 @@ export function keepUp(
   replicated.onRole(() => routing.update(service.cluster.ready().ok));
   if (api !== null)
     void watchRoute({ api, routing, clock: realClock, resyncMs: config.labelResyncMs }, signal);
-  health.add(routeCheck(config.id, routing, label));
+  health.add(routeCheck(config.id, routing, label), releaseCheck(config.id, transport));
   watchFitness({ replicated, log: opened.log, reports, routing, nowMs: realClock.now, out }, signal);
   if (config.topics.length > 0 || config.topicsFile !== '') {
     let obstacles: readonly string[] = [];

@@ -20,11 +20,9 @@ function reasonOf({ reason, fault }) {
   const code = fault ?? reason;
   return code ? (REASONS[code] ?? code.replaceAll('-', ' ')) : null;
 }
-/** @param {unknown} value */
-const isNumber = (value) => typeof value === 'number';
 
 /**
- * The latest change in a sentence; null if there was none in the last minute. Older loggers send neither a reason nor durations.
+ * The latest change in a sentence; null if there was none in the last minute.
  * @param {readonly LeadershipEpoch[]} epochs @param {number} nowMs
  */
 export function changeText([latest, earlier], nowMs) {
@@ -36,8 +34,8 @@ export function changeText([latest, earlier], nowMs) {
   const reason = reasonOf(latest);
   const { withoutLeaderMs, withoutWritesMs } = latest;
   const pauses = [
-    ...(isNumber(withoutLeaderMs) ? [`no leader for ${milliseconds(withoutLeaderMs)}`] : []),
-    ...(isNumber(withoutWritesMs) ? [`writes back after ${milliseconds(withoutWritesMs)}`] : []),
+    ...(withoutLeaderMs === null ? [] : [`no leader for ${milliseconds(withoutLeaderMs)}`]),
+    ...(withoutWritesMs === null ? [] : [`writes back after ${milliseconds(withoutWritesMs)}`]),
   ].join(', ');
   const change = `Leader changed ${seconds} s ago: ${from}${latest.leader}${reason === null ? '' : ` (${reason})`}.`;
   return pauses === '' ? change : `${change} ${pauses.charAt(0).toUpperCase()}${pauses.slice(1)}.`;
@@ -89,8 +87,8 @@ function epochRow(one, isPresent) {
 const duration = (ms, width = '') =>
   element(
     'td',
-    { className: `number ${width} ${isNumber(ms) ? '' : 'unknown'}` },
-    isNumber(ms) ? milliseconds(ms) : '–',
+    { className: `number ${width} ${ms === null ? 'unknown' : ''}` },
+    ms === null ? '–' : milliseconds(ms),
   );
 
 const note = () =>

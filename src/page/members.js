@@ -103,8 +103,8 @@ function facts({
 
 /**
  * What the number of connected members means for writes, which need a majority. Only a leader knows which members count, so `tolerated` is
- * null without one, and older loggers do not send it.
- * @param {number} connected @param {number} members @param {number | null} [tolerated]
+ * null without one.
+ * @param {number} connected @param {number} members @param {number | null} tolerated
  */
 export function quorum(connected, members, tolerated) {
   const needed = Math.floor(members / 2) + 1;

@@ -12,8 +12,8 @@ import { Deadline } from '../lib/deadline.ts';
 import {
   badField,
   type FieldsOf,
-  flag,
   hostPort,
+  isObject,
   nullable,
   object,
   oneOf,
@@ -27,7 +27,7 @@ import { type Frame, MalformedFrame } from './frames.ts';
 import { isProfile, type Profile } from './profile.ts';
 
 export const MAGIC = 'distributed-logger';
-/** Increase this if an older logger could misunderstand a newer one. New optional fields do not need it. */
+/** Increase this if the last release could misunderstand this one. New optional fields do not need it. */
 export const VERSION = 1;
 
 export interface Hello {
@@ -46,23 +46,28 @@ export interface Hello {
   readonly to: string;
   /** Port of the sender's heartbeat listener, on the host of `peer`. */
   readonly beatPort: number;
-  /** Base URL of the sender's HTTP API, which other loggers report to clients. Older loggers omit it. */
+  /** Base URL of the sender's HTTP API, which other loggers report to clients. Absent on a heartbeat connection. */
   readonly api?: string;
   /** Absent where the sender does not serve Kafka's clients. */
   readonly kafka?: KafkaAddresses;
-  /** The sender's clock, in milliseconds since 1970. Older loggers omit it. */
+  /** The sender's clock, in milliseconds since 1970. */
   readonly wallMs?: number;
-  /** The sender's log time. Absent while that is not settled, and from older loggers. */
+  /** The sender's log time. Absent while that is not settled. */
   readonly logTimeMs?: number;
-  /** Version 0.1.0 omits it. */
-  readonly profile?: Profile;
-  /** How commit f2165e4 says, and wants to be told, that the sender reads format 2. */
-  readonly storesCompressed?: boolean;
-  readonly storesTopics?: boolean;
+  /** The sender's version, such as 0.12.0. Absent on a heartbeat connection, and from 0.11.0: see ask-release.ts. */
+  readonly release?: string;
+  /** Unchecked, so that a logger which is too old can be named whatever it sends. */
+  readonly profile?: object;
 }
 
-export const profileOf = ({ profile, storesCompressed, storesTopics }: Hello): Profile =>
-  profile ?? { maxFormat: storesCompressed && storesTopics ? 2 : 1 };
+/** The hello of a logger that a link may be opened to. */
+export interface LinkHello extends Hello {
+  readonly wallMs: number;
+  readonly profile: Profile;
+}
+
+export const isLinkHello = (hello: Hello): hello is LinkHello =>
+  hello.wallMs !== undefined && isProfile(hello.profile);
 
 export type OwnHello = Omit<Hello, 'kind' | 'to' | 'wallMs'>;
 
@@ -75,6 +80,7 @@ export const REFUSALS = {
   self: 'it is this logger itself',
   'id-in-use': 'another logger uses the same id',
   'uid-in-use': 'another logger has the same uid: its data directory was copied',
+  'release-too-old': 'its version is too old to work with this one',
   'too-old-for-the-log': 'its version cannot read the format of this log: upgrade it',
   duplicate: 'there is a connection already',
 } as const;
@@ -99,9 +105,8 @@ const HELLO: FieldsOf<Omit<Hello, 'type'>> = {
   kafka: optional(object({ inside: nullable(hostPort), outside: nullable(hostPort) })),
   wallMs: optional(time),
   logTimeMs: optional(time),
-  profile: optional(isProfile),
-  storesCompressed: optional(flag),
-  storesTopics: optional(flag),
+  release: optional(text),
+  profile: optional(isObject),
 };
 
 /** The name of the first invalid field; null if the value is a valid hello. */
@@ -126,8 +131,8 @@ interface HandshakeOptions {
   readonly timeoutMs: number;
   /** True if this side decides. */
   decides(theirs: Hello): boolean;
-  /** Returns a reason to refuse the connection, or null. Called when the hello of the other side has arrived. */
-  judge(theirs: Hello): Refusal | null;
+  /** Returns a reason to refuse the connection, or null. `later` closes it without one. Called when the other side's hello has arrived. */
+  judge(theirs: Hello): Refusal | 'later' | null;
   /** Called when the connection is in use, before any further frame is read. Must set `receive` and `ended` of the channel. */
   connected(theirs: Hello): void;
   refused(refusal: Refusal, theirs: Hello): void;
@@ -148,6 +153,10 @@ export function shakeHands(channel: Channel, options: HandshakeOptions): void {
   };
   const hello = (peer: Hello): void => {
     const refusal = options.judge(peer);
+    if (refusal === 'later') {
+      channel.close('closed', 'the hello cannot be judged yet');
+      return;
+    }
     if (refusal !== null) {
       options.refused(refusal, peer);
       channel.refuse(refusal);

@@ -7,7 +7,6 @@ import {
   nullable,
   object,
   oneOf,
-  optional,
   positive,
   text,
   time,
@@ -28,8 +27,8 @@ export interface HeartbeatFrame {
 export interface Echo {
   readonly type: 'echo';
   readonly echoMs: number;
-  /** The receiver's clock, in milliseconds since 1970. Older loggers omit it. */
-  readonly wallMs?: number;
+  /** The receiver's clock, in milliseconds since 1970. */
+  readonly wallMs: number;
 }
 
 const BEAT: FieldsOf<Omit<HeartbeatFrame, 'type'>> = {
@@ -40,7 +39,7 @@ const BEAT: FieldsOf<Omit<HeartbeatFrame, 'type'>> = {
   } satisfies FieldsOf<Heartbeat>),
   echoMs: nullable(finite),
 };
-const ECHO: FieldsOf<Omit<Echo, 'type'>> = { echoMs: finite, wallMs: optional(time) };
+const ECHO: FieldsOf<Omit<Echo, 'type'>> = { echoMs: finite, wallMs: time };
 
 const decode = ({ header, payload }: Frame, type: string, fields: FieldsOf<object>): object => {
   const bad = badField(header, { type: oneOf(type), ...fields });
@@ -77,7 +76,7 @@ export interface RoundTrip {
   readonly id: string;
   readonly uid: string;
   readonly ms: number;
-  /** The peer's clock, from its echo; null if the echo waited through a pause, or an older logger omitted it. */
+  /** The peer's clock, from its echo; null if the echo waited through a pause. */
   readonly wallMs: number | null;
   /** When the echo arrived, by `sharedMs`. */
   readonly atMs: number;

@@ -158,7 +158,7 @@ class Connection {
     this.#forgetEcho();
     channel.receive = (frame) => {
       this.#forgetEcho();
-      const { echoMs, wallMs = null } = decodeEcho(frame);
+      const { echoMs, wallMs } = decodeEcho(frame);
       const { id, uid } = this.target;
       const atMs = sharedMs();
       const nowMs = performance.now();

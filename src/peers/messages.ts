@@ -56,11 +56,11 @@ const SHAPES: Shapes = {
     position,
     empty: flag,
     lastSeen: listOf(text, MEMBERS_MAX),
-    membersVersion: optional(version),
+    membersVersion: version,
     ...uncertainty,
     restoring: optional(flag),
   },
-  promise: { claim, leader, electorate: optional(memberSet) },
+  promise: { claim, leader, electorate: memberSet },
   promised: { claim, position, newerMembers: optional(version), ...uncertainty },
   refused: { claim, promisedEpoch: whole },
   follow: {
@@ -107,8 +107,8 @@ const SHAPES: Shapes = {
   confirmed: { claim, round: whole },
 };
 
-// The wire keeps some names of earlier versions, so that old and new loggers can replicate to each other during a
-// rolling upgrade: `cut` for `truncate`, `pair` for an epoch entry, `pairs` for a list of them, `producers`
+// The wire has the names that 0.11.0 expects during a rolling upgrade:
+// `cut` for `truncate`, `pair` for an epoch entry, `pairs` for a list of them, `producers`
 // for the size of a snapshot. Only these two functions know them.
 function toWire(message: Message): object {
   switch (message.type) {
@@ -203,5 +203,5 @@ function split(raw: Record<string, unknown>, payload: Buffer): Buffer[] {
   return batches;
 }
 
-/** Carries all that is no message of replication, in fields that older loggers ignore. */
+/** Carries all that is no message of replication, in fields that a logger ignores if it does not know them. */
 export const KEEPALIVE = { type: 'keepalive' } as const;

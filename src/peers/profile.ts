@@ -11,20 +11,20 @@ export interface DefaultName {
 export interface Profile {
   /** The highest format level that it reads. */
   readonly maxFormat: number;
-  /** The highest level that every version reads which it knows to have run in the cluster. */
+  /** Only for 0.11.0. Without this and `merges`, it stops merging in a log below level 7, and giving more than 410 namespaces a topic. */
   readonly rollbackFormat?: number;
   /** The name that its settings give the default topic. */
-  readonly topicSetting?: string;
+  readonly topicSetting: string;
   /** The name in force. Absent until it has led or heard of one. */
   readonly defaultName?: DefaultName;
   /** A digest of the topics that it declares with settings. */
   readonly declares?: string;
   /** Its `DLOG_DEFAULT_PARTITIONS`. */
-  readonly partitions?: number;
-  /** It consents to the first merge, which raises the format level. Absent if it does not because an earlier version has run. */
+  readonly partitions: number;
+  /** Only for 0.11.0, whose first merge needs the consent of all members. */
   readonly merges?: boolean;
   /** The variables by which it would delete records: see cleaner/policy.ts. */
-  readonly keeps?: Readonly<Record<'maxBytes' | 'maxAgeMs' | 'bucketAgeMs' | 'historyMs', number>> & {
+  readonly keeps: Readonly<Record<'maxBytes' | 'maxAgeMs' | 'bucketAgeMs' | 'historyMs', number>> & {
     readonly bucket: 'none' | 'set' | 'off';
     readonly store?: string;
   };
@@ -37,21 +37,19 @@ export const isDefaultName = object({ name: text, isAgreed: flag }) as (
 const PROFILE: FieldsOf<Profile> = {
   maxFormat: positive,
   rollbackFormat: optional(positive),
-  topicSetting: optional(text),
+  topicSetting: text,
   defaultName: optional(isDefaultName),
   declares: optional(text),
-  partitions: optional(positive),
+  partitions: positive,
   merges: optional(flag),
-  keeps: optional(
-    object({
-      maxBytes: whole,
-      maxAgeMs: whole,
-      bucketAgeMs: whole,
-      historyMs: whole,
-      bucket: oneOf('none', 'set', 'off'),
-      store: optional(text),
-    }),
-  ),
+  keeps: object({
+    maxBytes: whole,
+    maxAgeMs: whole,
+    bucketAgeMs: whole,
+    historyMs: whole,
+    bucket: oneOf('none', 'set', 'off'),
+    store: optional(text),
+  }),
 };
 
 export const isProfile = object(PROFILE) as (value: unknown) => value is Profile;

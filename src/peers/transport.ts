@@ -7,14 +7,16 @@ import { type KafkaAddresses, parseHostPort } from '../lib/addresses.ts';
 import { RateLimitedLog } from '../lib/rate-limited-log.ts';
 import { SEND_BUFFER_BYTES_MAX } from '../limits.ts';
 import type { Heartbeat, Message } from '../replica/index.ts';
+import { VERSION as RELEASE } from '../version.ts';
 import { Calls } from './calls.ts';
 import { Channel, type Ending } from './channel.ts';
 import { type Frame, MalformedFrame } from './frames.ts';
 import {
   type Hello,
+  isLinkHello,
+  type LinkHello,
   MAGIC,
   type OwnHello,
-  profileOf,
   REFUSALS,
   type Refusal,
   refusalOf,
@@ -34,9 +36,10 @@ import { Link, Links, Targets } from './links.ts';
 import { decodeMessage, encodeMessage, KEEPALIVE } from './messages.ts';
 import { isProfile, type Profile } from './profile.ts';
 import type { Redial } from './redial.ts';
+import { Releases } from './releases.ts';
 import { dial, type Listener, listen, REFUSED_TLS } from './sockets.ts';
 import { LONG_TURN_SUSPECTS } from './turn-watch.ts';
-import type { PeerAddress, TransportHandlers, TransportOptions, WireTransport } from './types.ts';
+import type { OldLogger, PeerAddress, TransportHandlers, TransportOptions, WireTransport } from './types.ts';
 
 /** Starts listening; rejects if that fails. Connections are opened and accepted from `start` on. */
 export async function createTransport(options: TransportOptions): Promise<WireTransport> {
@@ -54,11 +57,12 @@ class Wire implements WireTransport {
   /** All open channels, including those in their handshake. */
   readonly #channels = new Set<Channel>();
   /** The last hello of each logger by its id, also after its connection has ended. */
-  readonly #hellos = new Map<string, Hello>();
+  readonly #hellos = new Map<string, LinkHello>();
   /** When the last link to each logger ended, by its id. */
   readonly #lostMs = new Map<string, number>();
   readonly #boot = randomUUID();
   readonly #targets: Targets;
+  readonly #releases: Releases;
   #handlers: TransportHandlers | null = null;
   readonly #reportHandlers: ((report: unknown) => void)[] = [];
   #profiled: (id: string, profile: Profile) => void = () => {};
@@ -73,6 +77,7 @@ class Wire implements WireTransport {
     this.#options = options;
     this.#log = new RateLimitedLog(options.log);
     this.#waiting = new RateLimitedLog(options.waiting ?? options.log);
+    this.#releases = new Releases(options.log);
     this.#targets = new Targets((...attempt) => this.#dial(...attempt));
   }
 
@@ -130,8 +135,7 @@ class Wire implements WireTransport {
       beatPort: this.#heartbeats.port,
       ...(api !== undefined && { api }),
       ...(kafka !== null && { kafka }),
-      storesCompressed: true,
-      storesTopics: true,
+      release: RELEASE,
     };
   }
 
@@ -152,20 +156,24 @@ class Wire implements WireTransport {
   requireFormat(level: number): void {
     this.#minFormat = level;
     for (const { peer, channel } of [...this.#links.all]) {
-      const theirs = this.#hellos.get(peer.id) as Hello;
-      const refusal = this.#tooOld(theirs);
+      const theirs = this.#hellos.get(peer.id) as LinkHello;
+      const refusal = this.#cannotRead(theirs);
       if (refusal === null) continue;
       this.#refused(refusal, theirs, channel);
       channel.close('refused', REFUSALS[refusal]);
     }
   }
 
-  #tooOld(theirs: Hello): Refusal | null {
-    return profileOf(theirs).maxFormat < this.#minFormat ? 'too-old-for-the-log' : null;
+  #cannotRead(theirs: LinkHello): Refusal | null {
+    return theirs.profile.maxFormat < this.#minFormat ? 'too-old-for-the-log' : null;
   }
 
   connectedIds(): string[] {
     return Array.from(this.#links.all, ({ peer }) => peer.id);
+  }
+
+  get tooOld(): readonly OldLogger[] {
+    return this.#releases.tooOld;
   }
 
   kafkaAddresses(id: string): KafkaAddresses | null {
@@ -278,7 +286,8 @@ class Wire implements WireTransport {
       decides,
       judge: (theirs) => {
         const refusal =
-          refusalOf(own, theirs, 'data') ?? this.#tooOld(theirs) ?? this.#links.conflict(theirs);
+          refusalOf(own, theirs, 'data') ?? this.#releases.judge(theirs) ?? this.#obstacle(theirs);
+        isReported = refusal === 'later';
         if (refusal !== null || !decides(theirs)) return refusal;
         return this.#links.duplicate(theirs, dialled !== null, performance.now()) ? 'duplicate' : null;
       },
@@ -288,9 +297,14 @@ class Wire implements WireTransport {
       },
       connected: (theirs) => {
         redial?.connected();
-        this.#connected(channel, theirs, own);
+        this.#connected(channel, theirs as LinkHello, own);
       },
     });
+  }
+
+  /** Why there can be no link to a logger of an accepted release now. */
+  #obstacle(theirs: Hello): Refusal | null {
+    return isLinkHello(theirs) ? (this.#cannotRead(theirs) ?? this.#links.conflict(theirs)) : 'version';
   }
 
   #refused(refusal: Refusal, { id, uid, cluster }: Hello, { remote, remoteHost }: Channel): void {
@@ -313,9 +327,9 @@ class Wire implements WireTransport {
     log.warn(about, { peer: dialled, remote, reason, detail }, 'a connection ended in its handshake');
   }
 
-  #connected(channel: Channel, theirs: Hello, said: OwnHello): void {
+  #connected(channel: Channel, theirs: LinkHello, said: OwnHello): void {
     // Check again: another link may have opened, or the level risen, before the welcome arrived.
-    const conflict = this.#tooOld(theirs) ?? this.#links.conflict(theirs);
+    const conflict = this.#obstacle(theirs);
     if (conflict !== null) {
       this.#refused(conflict, theirs, channel);
       channel.refuse(conflict);
@@ -342,9 +356,9 @@ class Wire implements WireTransport {
     this.#setHeartbeatTargets();
     const { profile } = this.#own!;
     if (profile !== said.profile) channel.send({ ...KEEPALIVE, profile });
-    this.#profiled(theirs.id, profileOf(theirs));
+    this.#profiled(theirs.id, theirs.profile);
     this.#handlers?.connected(link.number, link.peer, link.api);
-    if (theirs.wallMs !== undefined) this.#handlers?.clock(theirs.uid, theirs.wallMs, 0, theirs.logTimeMs);
+    this.#handlers?.clock(theirs.uid, theirs.wallMs, 0, theirs.logTimeMs);
   }
 
   // -------------------------------------------------------------------------------------------------------------

@@ -26,7 +26,7 @@ export interface TransportHandlers {
   message(link: number, message: Message): void;
   /**
    * The clock of `uid` showed `wallMs`, in milliseconds since 1970, at least `agoMs` ago. Called right after `connected` and then about
-   * twice a second, but never for older loggers, which do not send their clock. Only the first call may have its `logTimeMs`.
+   * twice a second. Only the first call may have its `logTimeMs`.
    */
   clock(uid: string, wallMs: number, agoMs: number, logTimeMs?: number): void;
   /** This logger's log time, to tell a logger that connects; null if it has none to tell. */
@@ -109,19 +109,27 @@ export interface WireTransport extends Transport {
   /** For how long there has been no connection to this logger: 0 while there is one, Infinity before the first. */
   absentMs(id: string): number;
   /**
-   * Sends all connected loggers a report that only people need, as any JSON value. It travels in a keepalive, whose unknown fields older loggers ignore: they
-   * close a connection after a message of unknown type.
+   * Sends all connected loggers a report that only people need, as any JSON value. It travels in a keepalive, whose unknown fields
+   * every release ignores. A message of an unknown type would close the connection.
    */
   report(report: object): void;
   /** Sets the handler of reports from other loggers. It must check them, and must not throw. */
   onReport(handler: (report: unknown) => void): void;
-  /** Sets what this logger says about itself, in each hello and to the connected loggers. */
+  /** Sets what this logger says about itself, in each hello and to the connected loggers. Call it before `start`. */
   setProfile(profile: Profile): void;
   /** Sets the handler of the others' profiles. It is called before `connected`, and for each change. */
   onProfile(handler: (id: string, profile: Profile) => void): void;
   /** From now on, loggers that do not read this format level are refused. Their links are closed. */
   requireFormat(level: number): void;
   connectedIds(): string[];
+  /** The running loggers that are refused because their release is too old. */
+  readonly tooOld: readonly OldLogger[];
+}
+
+export interface OldLogger {
+  readonly id: string;
+  /** For messages. */
+  readonly release: string;
 }
 
 /** In PEM format. Both sides need a certificate signed by `ca`. The listener's must be valid for the dialled host name. */

@@ -38,7 +38,7 @@ export function electorateOf(s: State, candidate: Candidate): Electorate | null 
   const yes = (member: Member): boolean => candidate.answers.get(identityOf(s, member))?.yes === true;
   const votes = value.members.filter(yes).map((member) => candidate.answers.get(identityOf(s, member))!);
   if (!isQuorum(s, votes, value.members.length, 'majority')) return null;
-  // We may know a version of these members that an older leader left out of the register.
+  // Stored data: the register may lack the version of these members, which we know.
   const known = sameMembers(value.members, s.membersSeen) ? s.membersVersion : UNKNOWN_VERSION;
   const { members, membersVersion } = value;
   return { members, version: compareVersions(known, membersVersion) > 0 ? known : membersVersion };
@@ -55,8 +55,7 @@ export function isOutdated(
   return [...answers.values()].some(
     (given) =>
       given.knownEpoch > epoch ||
-      (given.lastSeen.join() !== uids &&
-        compareVersions(given.membersVersion ?? UNKNOWN_VERSION, membersVersion) > 0),
+      (given.lastSeen.join() !== uids && compareVersions(given.membersVersion, membersVersion) > 0),
   );
 }
 
@@ -132,7 +131,6 @@ export const missing = (s: State, answers: ReadonlyMap<string, PreVoteAnswer>): 
     return given?.yes !== true || !agrees(s, given);
   });
 
-/** The voter knows the same members, or older ones. Older versions of this software do not send `membersVersion`. */
+/** The voter knows the same members, or older ones. */
 const agrees = (s: State, { lastSeen, membersVersion }: PreVoteAnswer): boolean =>
-  lastSeen.join() === sortedUids(s.membersSeen) ||
-  (membersVersion !== undefined && compareVersions(membersVersion, s.membersVersion) < 0);
+  lastSeen.join() === sortedUids(s.membersSeen) || compareVersions(membersVersion, s.membersVersion) < 0;

@@ -26,11 +26,11 @@ export interface PreVoteAnswer {
   readonly empty: boolean;
   /** Uids of the newest members known here, sorted: rule 6. */
   readonly lastSeen: readonly string[];
-  /** Of `lastSeen`. Older versions do not send it. */
-  readonly membersVersion?: MembersVersion;
+  /** Of `lastSeen`. */
+  readonly membersVersion: MembersVersion;
   /** Rule 2: this voter may have lost what it acknowledged. Absent from one that is certain of its log. */
   readonly uncertain?: boolean;
-  /** With `uncertain`: its position was at most this before the loss. Absent if unknown, and from older versions. */
+  /** With `uncertain`: its position was at most this before the loss. Absent if unknown. */
   readonly upperBound?: Position;
   /** This voter's log must begin with a backup, so only a logger that has the same order may start it. */
   readonly restoring?: boolean;
@@ -45,8 +45,8 @@ export interface PromiseRequest {
   readonly claim: Claim;
   /** Where clients find this leader, once it is established. */
   readonly leader: LeaderEntry;
-  /** The members whose majority this claim needs: the voter stores them with its promise (rule 6). Older versions do not send it. */
-  readonly electorate?: MemberSet;
+  /** The members whose majority this claim needs: the voter stores them with its promise (rule 6). */
+  readonly electorate: MemberSet;
 }
 
 /** The promise is on disk, and so is every appended byte below `position.end`. */
@@ -188,7 +188,7 @@ export interface CommitNote {
   readonly first: number;
   /** Rule 6, with the first note of a stream and after a change: the members to store, answered by `members-stored`. */
   readonly members?: MemberSet;
-  /** Once in a stream, for the receiver to compare. Older versions do not send it. */
+  /** Once in a stream, for the receiver to compare. */
   readonly shared?: SharedBatch;
 }
 
@@ -238,7 +238,7 @@ export interface Taken {
 export interface Drained {
   readonly type: 'drained';
   readonly claim: Claim;
-  /** What the leader has read in the register about the successor, if anything. Older versions do not send it. */
+  /** What the leader has read in the register about the successor, if anything. */
   readonly seen?: SuccessorSeen;
 }
 

@@ -21,8 +21,8 @@ import { abandonElection, endCandidacy, stepDown } from './step-down.ts';
 import type { Claim, DurableState, MemberSet } from './types.ts';
 
 /** Rule 6: a promise does not count if this voter knows newer members than the electorate. */
-const mayCount = (s: State, electorate: MemberSet | null): boolean =>
-  electorate === null || !isReplaced(s, electorate) || !s.config.rules.electorateChecked;
+const mayCount = (s: State, electorate: MemberSet): boolean =>
+  !isReplaced(s, electorate) || !s.config.rules.electorateChecked;
 
 /** Ends everything that belongs to lower epochs, before anything is stored. */
 export function raisePromise(s: State, claim: Claim): void {
@@ -43,9 +43,9 @@ export function onPromiseRequest(s: State, link: number, request: PromiseRequest
     return;
   }
   raisePromise(s, claim);
-  if (electorate) learnMembers(s, electorate);
+  learnMembers(s, electorate);
   learnLeader(s, claim, leader, s.links.get(link)?.peer.uid ?? null);
-  s.promiseOwed = { link, claim, electorate: electorate ?? null };
+  s.promiseOwed = { link, claim, electorate };
 }
 
 /** Sends the pending answer as soon as its conditions hold. */

@@ -251,7 +251,7 @@ export interface State {
   durable: DurableState;
   storing: { readonly token: number; readonly state: DurableState } | null;
   /** A promise request whose answer waits for the disk. */
-  promiseOwed: { readonly link: number; readonly claim: Claim; readonly electorate: MemberSet | null } | null;
+  promiseOwed: { readonly link: number; readonly claim: Claim; readonly electorate: MemberSet } | null;
 
   // Changed by register.ts.
   seen: RegisterSnapshot | null;

@@ -39,7 +39,7 @@ export interface LeaderEntry {
 
 /**
  * When a set of members was written: the epoch of the leader that wrote it, and the register's revision. Compared epoch
- * first. Epoch 0: not known, written by an older version of this software.
+ * first. Epoch 0 means unknown. Stored data: the earliest registers and state files have no version.
  */
 export interface MembersVersion {
   readonly epoch: number;

@@ -1,5 +1,4 @@
 // Reads the tokens of remote clusters, from a directory with one file per cluster. A bad file cuts off its own cluster and nothing else.
-// Loggers of 0.9.0 cannot enforce the cluster of a line, and do not read this directory, so they refuse these tokens.
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';

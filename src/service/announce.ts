@@ -23,7 +23,7 @@ export function announcing({ calls, replicated, waiters, clock }: AnnounceParts)
     return replicated.commit >= commit;
   });
 
-  /** Not waited for until they are in time again. A frozen, slow or older follower thus delays one change, not each. */
+  /** Not waited for until they are in time again. A frozen or slow follower thus delays one change, not each. */
   const late = new Set<string>();
 
   const ask = (id: string): Promise<void> =>

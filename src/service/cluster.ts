@@ -98,10 +98,6 @@ export class ClusterAccess implements Cluster {
     return this.#parts.replicated.role.epoch;
   }
 
-  get storesCompressed(): boolean {
-    return true;
-  }
-
   leadership(): ReturnType<Cluster['leadership']> {
     const { role } = this.#parts.replicated;
     return role.kind === 'leader' ? { leading: true } : { leading: false, leader: role.leader };
@@ -199,7 +195,9 @@ export class ClusterAccess implements Cluster {
     const reason = commitHasBeenCurrent
       ? 'behind the committed records, and without a leader'
       : 'no leader has been found since the start';
-    return obstacle === null ? reason : `${reason}: ${obstacle}`;
+    // To the election, a logger that is refused as too old only looks absent.
+    const cause = this.#parts.warnings().find(({ code }) => code === 'member-too-old')?.message ?? obstacle;
+    return cause === null ? reason : `${reason}: ${cause}`;
   }
 
   #leader(): LeaderAddress | null {

@@ -1,5 +1,4 @@
-// Who decides about a topic: a pattern, a user, or the loggers. The setting `managed.by` records it, because a name proves nothing. A
-// setting needs no format level: loggers of 0.5.0 keep it unread.
+// Who decides about a topic: a pattern, a user, or the loggers. The setting `managed.by` records it, because a name proves nothing.
 import { LoggerError } from '../errors.ts';
 import {
   ALLOWANCES,
@@ -48,8 +47,9 @@ export const takesRoutedLines = (
   settings.otlpFormat === 'line';
 
 /**
- * A client's changes, completed by the owner. A client that chooses what a generated topic keeps takes it from the pattern, and a user's
- * topic never comes to look like one that 0.5.0 generated. `former` are `NO_SETTINGS` for a new topic.
+ * A client's changes, completed by the owner. A client that chooses what a generated topic keeps takes it from the pattern.
+ * Stored data: 0.5.0 recorded no owner, so a user's topic must never come to look like one that it generated.
+ * `former` are `NO_SETTINGS` for a new topic.
  */
 export function withOwner(former: TopicSettings, changes: SettingChanges, replace = false): SettingChanges {
   const { given, isGenerated, defaultTimestampType } = former;
@@ -64,8 +64,8 @@ export function withOwner(former: TopicSettings, changes: SettingChanges, replac
 }
 
 /**
- * Those topics without a recorded owner that a user may have made or changed. The pattern of 0.5.0 gave its parent a budget, and all
- * its topics one partition and the same age. `wantedMs` is the age that the pattern gives now.
+ * Those topics without a recorded owner that a user may have made or changed. Stored data: the pattern of 0.5.0 gave its parent
+ * a budget, and all its topics one partition and the same age. `wantedMs` is the age that the pattern gives now.
  */
 export function inDoubt(
   unmarked: readonly ServedTopic[],

@@ -368,8 +368,6 @@ export interface Cluster {
   inspect(): Promise<readonly Risk[]>;
   /** The epoch of the present leadership, as far as this logger knows. */
   readonly epoch: number;
-  /** False while a member may be too old for compressed batches. It could not follow a log that has them. */
-  readonly storesCompressed: boolean;
   /** Whether this logger leads; if not, the established leader, if there is one. */
   leadership():
     | { readonly leading: true }

@@ -2,7 +2,7 @@
 // version and connection to Consul.
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { ClientError, LogClient } from '../../client/index.ts';
+import { LogClient } from '../../client/index.ts';
 import { jsonCall } from '../../client/internal.ts';
 import type { Risk, Status, Warning, WarningCode } from '../../contract/index.ts';
 import { messageOf } from '../../errors.ts';
@@ -104,8 +104,6 @@ async function inspect(
     const { value } = await client.connection.exchange(call, { signal, leaderOnly: false, repeatable: true });
     return value.risks ?? [];
   } catch (error) {
-    // Older loggers reject the parameter.
-    if (error instanceof ClientError && error.code === 'invalid-request') return [];
     return [problem(`the pods and Consul were not inspected: ${messageOf(error)}`, 'quorum-at-risk')];
   }
 }
@@ -185,7 +183,7 @@ function memberProblems(view: Status): string[] {
   return lossesOf(view) < spare ? ['a connected member does not take part yet', ...atRisk] : [];
 }
 
-/** These are found above at once, and also for older loggers, which report no warnings. */
+/** These are found above at once. */
 const DERIVED: readonly string[] = ['no-leader', 'quorum-at-risk'] satisfies WarningCode[];
 const DERIVED_IF_ASKED: readonly string[] = ['log-damaged', 'consul-unreachable'] satisfies WarningCode[];
 /** These only slow down searches, and their messages keep changing. `dlog status` shows them. */
@@ -196,7 +194,7 @@ const HARMLESS: readonly string[] = ['log-set-aside'] satisfies WarningCode[];
 /** Each logger also passes on those of the others, which may not be reachable from here. Its own are newer. */
 function warningsIn(statuses: Statuses, ignored: readonly string[] = []): Warning[] {
   const asked = new Set(statuses.map(({ id }) => id));
-  const found = statuses.flatMap(({ id, warnings = [] }) =>
+  const found = statuses.flatMap(({ id, warnings }) =>
     warnings.filter(({ code, logger }) => {
       if (DERIVED.includes(code) || ignored.includes(code)) return false;
       return logger === id ? !DERIVED_IF_ASKED.includes(code) : !asked.has(logger);
@@ -205,7 +203,6 @@ function warningsIn(statuses: Statuses, ignored: readonly string[] = []): Warnin
   return [...new Map(found.map((warning) => [`${warning.logger} ${warning.code}`, warning])).values()];
 }
 
-/** Older loggers omit the damage. */
 const ownProblems = ({ id, damage, consul, label }: Status): Risk[] => [
   ...(damage ? [problem(`the log of ${id} is damaged: ${damage}`, 'log-damaged')] : []),
   ...(consul.reachable
@@ -216,9 +213,9 @@ const ownProblems = ({ id, damage, consul, label }: Status): Risk[] => [
     : []),
 ];
 
-/** Older followers know only their own connections. */
+/** A follower knows only its own connections until the leader has reported its view. */
 const knowsMembers = ({ role, toleratedLosses }: Status): boolean =>
-  role === 'leader' || typeof toleratedLosses === 'number';
+  role === 'leader' || toleratedLosses !== null;
 
 function lossesOf({ members, toleratedLosses }: Status): number {
   const connected = members.filter((member) => member.connected).length;

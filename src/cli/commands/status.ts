@@ -50,22 +50,19 @@ function statusText(status: Status): string {
     ['cluster', cluster],
     ['role', role],
     ['epoch', String(epoch)],
-    // Older loggers omit the obstacle.
     ['leader', leader ? `${leader.id} at ${leader.api}` : `none${obstacle ? `: ${obstacle}` : ' known'}`],
     ['records', `${offsets.first} to ${offsets.commit} committed, end ${offsets.end}, in the default topic`],
     ['log', 'positions and lag count all topics together, and the changes to topics and groups'],
     ...(leader ? [['quorum', quorumText(status)]] : []),
-    // Older loggers omit the damage.
     ...(damage ? [['damage', `${damage}: not repaired yet`]] : []),
-    // Older loggers omit the format.
-    ...(format ? [['format', `level ${format.level}; this version reads up to ${format.max}`]] : []),
+    ['format', `level ${format.level}; this version reads up to ${format.max}`],
     ...(status.bucket ? [['bucket', bucketText(status.bucket)]] : []),
     ...(status.outdatedIndexBlocks
       ? [['index', `${status.outdatedIndexBlocks} outdated blocks remain to be rebuilt`]]
       : []),
     ['consul', reached],
     ...(label.enabled ? [['label', label.inSync ? `${label.observed}` : `out of sync: ${label.error}`]] : []),
-    ...(status.warnings ?? []).map(({ message, runbook }) => ['warning', `${message}. See ${runbook}`]),
+    ...status.warnings.map(({ message, runbook }) => ['warning', `${message}. See ${runbook}`]),
     ...(status.open ?? []).map(({ what, to, allows }) => ['open', `${what}: ${to} can ${allows}`]),
   ];
   return `${table(rows)}\n${memberTable(status.members)}`;
@@ -125,7 +122,6 @@ async function showHistory(context: CommandContext): Promise<void> {
 const historyTable = (epochs: readonly LeadershipEpoch[], nowMs: number): string =>
   table([
     ['EPOCH', 'LEADER', 'SINCE', 'FOR', 'REASON', 'NO LEADER', 'NO WRITES'],
-    // Older loggers omit the reason and the pauses.
     ...epochs.map(({ epoch, leader, time, reason, withoutLeaderMs, withoutWritesMs }, at) => [
       String(epoch),
       leader ?? '?',
@@ -137,7 +133,7 @@ const historyTable = (epochs: readonly LeadershipEpoch[], nowMs: number): string
     ]),
   ]);
 
-const pause = (ms: number | null | undefined): string => (ms == null ? '?' : `${ms} ms`);
+const pause = (ms: number | null): string => (ms === null ? '?' : `${ms} ms`);
 
 /** The two largest units, such as `2d 3h`. */
 function lasting(fromMs: number | null, toMs: number | null): string {

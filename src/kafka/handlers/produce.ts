@@ -38,7 +38,7 @@ import { currentLeader, findPartition, isLeading, nodeEndpoints, partitionError 
 
 /** 1 means the same as -1 here: some clients default to it, and their users do not expect to lose records. */
 const ACKS: readonly number[] = [-1, 0, 1];
-/** Older versions are offered, but not served: see schema-log.ts. */
+/** Older versions of the request are offered, but not served: see schema-log.ts. */
 const PRODUCE_MIN_VERSION = 3;
 
 /** Of a wide request. They share a commit, which answers them all in one turn of the event loop. */

@@ -23,7 +23,7 @@ export interface MarkValues {
   readonly epochsCrc: number;
   /** The last epoch entry of the log, if the checkpoint does not have it yet. */
   readonly pending: EpochEntry | null;
-  /** The log begins here, or earlier if a crash interrupted a removal. Null if an older logger wrote the mark. */
+  /** The log begins here, or earlier if a crash interrupted a removal. Stored data: null if an early version wrote the mark. */
   readonly first: number | null;
 }
 
@@ -34,11 +34,11 @@ interface Slot extends MarkValues {
 const SLOT_DISTANCE_BYTES = 4096;
 const BODY_SIZE_BYTES = 44;
 const CRC_SIZE_BYTES = 4;
-/** Older loggers read and write only this much. */
+/** Stored data: early versions wrote only this much. */
 const OLD_SIZE_BYTES = BODY_SIZE_BYTES + CRC_SIZE_BYTES;
 /**
- * Then follow the first offset and a second CRC, which covers everything before it. It no longer matches when an older
- * logger has written the slot.
+ * Then follow the first offset and a second CRC, which covers everything before it. It does not match if such a version
+ * wrote the slot last.
  */
 const SLOT_SIZE_BYTES = OLD_SIZE_BYTES + 8 + CRC_SIZE_BYTES;
 

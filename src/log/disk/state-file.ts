@@ -37,8 +37,8 @@ const isMember = (member: unknown): member is Member => {
 };
 
 /**
- * Two lines: JSON and its CRC-32C. An uncertain state has a third with its upper bound, because older loggers refuse unknown
- * fields but ignore further lines. Bytes after the lines are left over from longer texts.
+ * Two lines: JSON and its CRC-32C. An uncertain state has a third with its upper bound.
+ * Bytes after the lines are left over from longer texts.
  */
 function formatState({ uid, value }: Identity): Buffer {
   const { promisedEpoch, promisedIncarnation, members, membersVersion, uncertain, upperBound } = value;
@@ -54,7 +54,7 @@ function formatState({ uid, value }: Identity): Buffer {
   return Buffer.from(`${json}\n${crc32c(json)}\n${third}`);
 }
 
-/** The CRC covers the JSON too, so a bound is void once an older logger has saved another state. */
+/** The CRC covers the JSON too, so a bound that is left over from another state is void. */
 const formatBound = (json: string, { epoch, end }: Position): string =>
   `${epoch} ${end} ${crc32c(`${json}\n${epoch} ${end}`)}`;
 

@@ -307,7 +307,7 @@ export function settingsOf(
   };
 }
 
-/** 0.5.0 recorded no owner. It created its topics with `budget.topic` and `otlp.format`, and never through Kafka's protocol. */
+/** Stored data: 0.5.0 recorded no owner. It created its topics with `budget.topic` and `otlp.format`, and never through Kafka's protocol. */
 function isGenerated(given: GivenSettings, defaultTimestampType: TimestampType): boolean {
   // A pattern also marks its parent, which users may have created.
   if ('budget.bytes' in given && !given['budget.topic']) return false;

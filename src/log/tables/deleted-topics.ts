@@ -4,8 +4,8 @@ import type { DeletedTopic, LogOffset, TablesAt, Topic } from '../types.ts';
 import type { ExistingPartitions } from './pack-table.ts';
 
 /**
- * The list's key among the pairs of a snapshot's `deleted`, whose other keys are numbers. Older versions refuse an unknown field, but they
- * keep an unknown pair. So the list needs no format level, and outlasts a rollback.
+ * The list's key among the pairs of a snapshot's `deleted`, whose other keys are numbers. Stored data: snapshots from before
+ * 0.7.0 lack this pair.
  */
 export const DELETED_TOPICS = 'topics';
 const DELETED_TOPICS_MAX = 256;
@@ -20,7 +20,7 @@ export function withDeleted(
     const { start, trimmed } = table.packs.of(partition);
     return start === table.endOf(partition.number, offset) && trimmed?.at(-1)?.to !== start;
   });
-  // A leader of 0.5.0 deletes such a topic by itself, with the same command as a client.
+  // Stored data: a leader of 0.5.0 deleted such a topic by itself, with the same command as a client.
   if (hasExpired && settings.budgetTopic !== null) return table.deletedTopics;
   return [...table.deletedTopics, { name, id, createdAt }].slice(-DELETED_TOPICS_MAX);
 }

@@ -18,7 +18,7 @@ import { DEFAULT_PLACE } from './topic-table.ts';
 export const PRODUCERS_MAX = 10_000;
 /** A producer counts once for each partition that it writes to. */
 export const PARTITIONED_PRODUCERS_MAX = 50_000;
-/** All replicas must evict alike, so the bound rises with the format level. */
+/** Stored data: all replicas must evict alike, so batches from a lower format level keep its bound. */
 export const producersMax = (format: number): number =>
   format < FORMAT.partitions ? PRODUCERS_MAX : PARTITIONED_PRODUCERS_MAX;
 export const PRODUCER_EXPIRY_MS = 7 * 24 * 3600 * 1000;

@@ -3,6 +3,7 @@
 //
 // The version is the format level of the tables. Version 2 adds the topic of each producer, the topic offset of each
 // batch, and the topics as JSON. Later ones add to the JSON.
+// Stored data: the tables of a log that is not raised yet are read and written in their own version.
 
 import { readLong, writeLong } from '../../batch/batch.ts';
 import { atOnce, type Steps } from '../../lib/turns.ts';

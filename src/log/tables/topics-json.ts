@@ -18,6 +18,7 @@ const JSON_MAX_BYTES = 256 * 1024 * 1024;
 /** The JSON is that of the table at the call, whenever the steps run. */
 export function encodeTopics(topics: TopicTable): Steps<Buffer[]> {
   const json = inPieces(textsOf(topics.saved()));
+  // Stored data: the tables of a lower level are not zipped.
   return topics.format < FORMAT.namespaces ? json : zipped(json);
 }
 

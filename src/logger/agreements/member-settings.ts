@@ -56,6 +56,6 @@ export class MemberProfiles {
   }
 
   get keepSettings(): MemberSettings[] {
-    return this.#all.map((profile) => (profile === undefined ? 'unheard' : (profile.keeps ?? 'older')));
+    return this.#all.map((profile) => profile?.keeps ?? 'unheard');
   }
 }

@@ -152,7 +152,7 @@ export class LogTime {
       if (nearestMs !== undefined && offMs(nearestMs) <= CLOCK_WRONG_MS) return nearestMs;
     }
     if (Number.isFinite(reachedMs)) return possible[0] ?? notPassedMs;
-    // Most members run a version that does not send its clock, so all that were heard may be wrong.
+    // The clocks of a majority have not been heard lately, so all that were heard may be wrong.
     return witnesses[0] ?? wall();
   }
 

@@ -3,6 +3,7 @@ import type { CriticalNode, Status, WarningCode } from '../../contract/index.ts'
 import { type LabelKeeper, ROUTE_OBSTACLES, type Routing } from '../../leadership/index.ts';
 import { grouped } from '../../lib/text.ts';
 import { RESERVE_BYTES } from '../../limits.ts';
+import { OLDEST_RELEASE, type WireTransport } from '../../peers/index.ts';
 import type { State } from '../../replica/index.ts';
 import type { Topics } from '../../service/index.ts';
 
@@ -72,6 +73,17 @@ export const clusterChecks = ({ status, isAssembling }: ClusterFacts): Check[] =
     },
   },
 ];
+
+export const releaseCheck = (id: string, transport: Pick<WireTransport, 'tooOld'>): Check => ({
+  code: 'member-too-old',
+  runbook: 'member-too-old.md',
+  namesCause: true,
+  find() {
+    const names = transport.tooOld.map((logger) => `${logger.id} (${logger.release})`);
+    if (names.length === 0) return null;
+    return `${id} refuses to work with ${names.join(' and ')}, because it needs version ${OLDEST_RELEASE} or later. Upgrade all loggers to ${OLDEST_RELEASE} first, or stop all loggers and then start them with this version`;
+  },
+});
 
 export const routeCheck = (
   id: string,

@@ -20,17 +20,13 @@ export function serveCopies(calls: PeerCalls, integrity: Pick<Integrity, 'copyOf
 
 /** `others` are the ids of the other members. */
 export function copiesFrom(calls: PeerCalls, others: () => readonly string[]): Copies {
-  /** Asked first, because a call to a logger of an earlier version ends only with its timeout. */
-  let lastSource: string | undefined;
   return async function* (wanted) {
-    for (const id of others().toSorted((one, other) => +(other === lastSource) - +(one === lastSource))) {
+    for (const id of others()) {
       const copy = await fetchCopy(calls, id, wanted).catch((error: unknown) => {
         if (error instanceof LoggerError) return null;
         throw error;
       });
-      if (copy === null) continue;
-      lastSource = id;
-      yield copy;
+      if (copy !== null) yield copy;
     }
   };
 }

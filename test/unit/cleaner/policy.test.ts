@@ -17,7 +17,7 @@ const [usual, short, unlimited] = [USUAL, SHORT, ALL].map((limits) => ({ ...limi
 const set = { ...SHORT, bucket: 'set' };
 
 describe('the retention in force', () => {
-  for (const [what, members, expected, log] of [
+  for (const [what, members, expected, hasBucket = false] of [
     ['a single logger has its own', [short], SHORT],
     ['one logger cannot shorten it', [short, usual, usual], USUAL],
     ['one logger cannot lift it', [unlimited, usual, usual], USUAL],
@@ -26,15 +26,12 @@ describe('the retention in force', () => {
     ['one of two cannot', [short, usual], USUAL],
     ['it holds with a member down', [usual, usual, 'unheard'], USUAL],
     ['a member that is down keeps all', [short, usual, 'unheard'], USUAL],
-    ['older loggers keep all', [short, 'older', 'older'], ALL],
-    ['older loggers agree once space is short', [usual, 'older', 'older'], USUAL, { isTight: true }],
-    ['short space gives one logger no more say', [short, usual, 'unheard'], USUAL, { isTight: true }],
     ['limits that are meant for a bucket wait for it', [short, set, set], ALL],
-    ['they hold once the log has it', [short, set, set], SHORT, { hasBucket: true }],
+    ['they hold once the log has it', [short, set, set], SHORT, true],
   ])
     test(what, () => {
       assert.deepEqual(
-        agreedRetention(members[0], members, { hasBucket: false, isTight: false, ...log }),
+        agreedRetention(members, hasBucket),
         expected,
       );
     });
@@ -43,23 +40,20 @@ describe('the retention in force', () => {
 test('taking a bucket needs a majority that has one, and none that has another', () => {
   const [a, b, c] = ['a', 'b', 'c'].map((store) => ({ ...set, store }));
   const takes = (...others) => takesBucket(a, [a, ...others]);
-  assert.deepEqual(
-    [takes(a, 'unheard'), takes('older', usual), takes(a, b), takes(b, c)],
-    [true, true, true, true],
-  );
+  assert.deepEqual([takes(a, 'unheard'), takes(a, b), takes(b, c)], [true, true, true]);
   assert.deepEqual([takes(usual, 'unheard'), takes(b, b), takes(b, 'unheard')], [false, false, false]);
 });
 
 test('a store is shared if a majority has its URL and endpoint', () => {
   const [one, other] = ['one', 'other'].map((store) => ({ ...set, store }));
   assert.equal(sharesStore(one, [one, one, 'unheard']), true);
-  assert.equal(sharesStore(one, [one, other, 'older']), false);
+  assert.equal(sharesStore(one, [one, other, 'unheard']), false);
 });
 
 test('leaving the bucket takes every member', () => {
   const off = { ...USUAL, bucket: 'off' };
   assert.equal(leavesBucket([off, off, off]), true);
-  for (const other of [set, usual, 'unheard', 'older']) assert.equal(leavesBucket([off, off, other]), false);
+  for (const other of [set, usual, 'unheard']) assert.equal(leavesBucket([off, off, other]), false);
   assert.equal(leavesBucket([]), false);
 });
 

@@ -1,6 +1,6 @@
 // Real transports on 127.0.0.1 that record their events.
 import type { KafkaAddresses } from '../../../src/lib/addresses.ts';
-import { createTransport, type WireTransport } from '../../../src/peers/index.ts';
+import { createTransport, type Profile, type WireTransport } from '../../../src/peers/index.ts';
 import type { TransportOptions, WireLog } from '../../../src/peers/types.ts';
 import type { Heartbeat, Member, Message } from '../../../src/replica/index.ts';
 import { until } from '../../support/until.ts';
@@ -17,6 +17,13 @@ export interface Owner {
 
 export const HEARTBEAT_MS = 20;
 export const SUSPECT_MS = 400;
+
+export const PROFILE: Profile = {
+  maxFormat: 9,
+  topicSetting: 'logs',
+  partitions: 1,
+  keeps: { maxBytes: 0, maxAgeMs: 0, bucketAgeMs: 0, historyMs: 0, bucket: 'none' },
+};
 
 export class Node {
   readonly id: string;
@@ -92,6 +99,7 @@ export class Node {
       },
       ...rest,
     });
+    transport.setProfile(PROFILE);
     owner.after(() => transport.close());
     return new Node(id, transport, logged, counts);
   }

@@ -3,7 +3,7 @@ import { connect, type Socket } from 'node:net';
 import { encodeFrame, FrameReader } from '../../../src/peers/frames.ts';
 import { type Hello, MAGIC, VERSION } from '../../../src/peers/handshake.ts';
 import { until } from '../../support/until.ts';
-import type { Node, Owner } from './nodes.ts';
+import { type Node, type Owner, PROFILE } from './nodes.ts';
 
 export interface Speaker {
   readonly socket: Socket;
@@ -26,6 +26,9 @@ export const helloOf = (node: Node, change: Partial<Hello> = {}): Hello => ({
   kind: 'data',
   to: node.id,
   beatPort: 1,
+  wallMs: Date.now(),
+  release: '0.12.0',
+  profile: PROFILE,
   ...change,
 });
 

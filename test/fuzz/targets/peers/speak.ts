@@ -5,6 +5,7 @@ import { connect, type Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { FrameReader, MalformedFrame } from '../../../../src/peers/frames.ts';
 import { type Hello, MAGIC, VERSION } from '../../../../src/peers/handshake.ts';
+import { PROFILE } from '../../../unit/peers/nodes.ts';
 import type { Part } from './frames.ts';
 
 /** After this time, assume that no response will come or that the next step does not need it. */
@@ -29,6 +30,9 @@ export const hello = (change: Partial<Hello> = {}): Hello => ({
   kind: 'data',
   to: 'logger-0',
   beatPort: 1,
+  wallMs: 1000,
+  release: '0.12.0',
+  profile: PROFILE,
   ...change,
 });
 
