@@ -6,7 +6,7 @@ import { type HistoryLine, load, reportText } from '../../src/verify/index.ts';
 import { sharedConsul } from '../support/consul.ts';
 import { eventually } from '../support/eventually.ts';
 import { textOf, verifyText } from '../support/history.ts';
-import { release } from '../support/releases.ts';
+import { lastRelease } from '../support/releases.ts';
 import { CLIENTS, type KafkaClient, Running } from './client.ts';
 import { readersOf } from './history.ts';
 import { KafkaStack } from './stack.ts';
@@ -39,7 +39,7 @@ function callOf(process: string, call: number, line: string): HistoryLine {
 
 async function throughFaults(t: TestContext, client: KafkaClient, protocol: string): Promise<void> {
   await client.program();
-  const stack = await KafkaStack.start(t, { consul: consul(), firstMain: (await release('f669eaa')).logger });
+  const stack = await KafkaStack.start(t, { consul: consul(), firstMain: (await lastRelease()).logger });
   const { loggers, target } = stack;
   const ending = new AbortController();
   t.after(() => ending.abort());
@@ -67,7 +67,7 @@ async function throughFaults(t: TestContext, client: KafkaClient, protocol: stri
   };
 
   const first = await join('first');
-  await progressAfter('an upgrade from a version without groups', stack.restartAll());
+  await progressAfter('an upgrade from the last release', stack.restartAll());
   await progressAfter('a second member joined', join('second'));
   await progressAfter('the leader was killed', stack.restartLeader('SIGKILL'));
   await progressAfter('a transfer', stack.transfer());

@@ -13,7 +13,7 @@ import { batchOf, gzipped } from '../support/kafka-batches.ts';
 import { KafkaClient } from '../support/kafka-client.ts';
 import type { LoggerProcess } from '../support/logger-process.ts';
 import { Loggers } from '../support/loggers.ts';
-import { release } from '../support/releases.ts';
+import { lastRelease } from '../support/releases.ts';
 import { S3Server } from '../support/s3-server.ts';
 
 const consul = sharedConsul();
@@ -34,22 +34,14 @@ test('the largest records', async (t) => {
   });
   t.after(() => s3.close());
   const [first, second, older] = loggers.all as [LoggerProcess, LoggerProcess, LoggerProcess];
-  for (const logger of loggers.all)
-    logger.start(logger === older ? (await release('052873f1')).logger : undefined);
+  for (const logger of loggers.all) logger.start(logger === older ? (await lastRelease()).logger : undefined);
   await using client = new LogClient({ target: loggers.apis, topic });
-  /** 0.3.0 refuses all this while it leads, and on a busy machine it may take over at any time. */
-  const asNewer = async (work: () => Promise<unknown>, attempts = 3): Promise<unknown> => {
-    if ((await loggers.inSync()) === older) await client.transfer();
-    return work().catch((error) => (attempts > 1 ? asNewer(work, attempts - 1) : Promise.reject(error)));
-  };
   const settings = {
     'max.message.bytes': '50000000',
     'cleanup.policy': 'compact',
     'min.cleanable.dirty.ratio': '1',
   };
-  await asNewer(() =>
-    client.createTopic(topic, { settings: { ...settings, 'min.compaction.lag.ms': '3600000' } }),
-  );
+  await client.createTopic(topic, { settings: { ...settings, 'min.compaction.lag.ms': '3600000' } });
   const kafka = new Kafka({ brokers: [first.kafka, second.kafka], logLevel: logLevel.NOTHING });
   const producer = kafka.producer({ idempotent: true, maxInFlightRequests: 1, retry: { retries: 10 } });
   await producer.connect();
@@ -84,9 +76,7 @@ test('the largest records', async (t) => {
   await t.test('are stored, and a larger one is refused', async () => {
     for (const [at, value] of values.entries()) {
       const compression = at === 1 ? CompressionTypes.GZIP : CompressionTypes.None;
-      await asNewer(() =>
-        producer.send({ topic, compression, messages: [{ key: ['a', 'b', 'a', 'c'][at], value }] }),
-      );
+      await producer.send({ topic, compression, messages: [{ key: ['a', 'b', 'a', 'c'][at], value }] });
     }
     const larger = { key: 'a', value: Buffer.alloc(MESSAGE_MAX_BYTES) };
     await assert.rejects(producer.send({ topic, messages: [larger] }), { type: 'MESSAGE_TOO_LARGE' });
@@ -132,10 +122,8 @@ test('the largest records', async (t) => {
       timeoutMs: 0,
       topicData: [{ name: loggers.cluster, topicId: '', partitionData }],
     };
-    await asNewer(async () => {
-      const raw = await KafkaClient.connect(Number((await loggers.inSync()).kafka.split(':')[1]));
-      assert.equal(errorCodeIn(await raw.ask('Produce', 9, request)), 0);
-    });
+    const raw = await KafkaClient.connect(Number((await loggers.inSync()).kafka.split(':')[1]));
+    assert.equal(errorCodeIn(await raw.ask('Produce', 9, request)), 0);
     await loggers.inSync();
     const found = async (query: string, name: string) =>
       JSON.parse((await dlog('search', query, '--url', first.api, '--topic', name, '--json')).output).offset;
@@ -144,9 +132,9 @@ test('the largest records', async (t) => {
   });
 
   await t.test('are compacted, and reach a wiped logger', async () => {
-    await asNewer(() =>
-      client.alterTopic(topic, { settings: { 'min.compaction.lag.ms': null, 'max.compaction.lag.ms': '1' } }),
-    );
+    await client.alterTopic(topic, {
+      settings: { 'min.compaction.lag.ms': null, 'max.compaction.lag.ms': '1' },
+    });
     const isCompacted = async ({ api }: LoggerProcess) => {
       const { headers, body } = await fetch(`${api}/api/v1/topics/${topic}/log?offset=0&limit=1`);
       await body?.cancel();

@@ -92,12 +92,9 @@ export const OTHER_CASES: readonly WorstCase[] = [
   worst('http-erasure-plan', ['GET /api/v1/erasure/plan'], '404', (target) =>
     target.http('GET', '/api/v1/erasure/plan?topic=absent&through=0'),
   ),
-  // These two take no body. Valid values would change the cluster for the later cases.
+  // This one takes no body. A valid value would change the cluster for the later cases.
   worst('http-give-up', ['POST /api/v1/leader/give-up'], '400', (target, scale) =>
     target.http('POST', `/api/v1/leader/give-up?offsets=${'9'.repeat(1000 * scale)}`),
-  ),
-  worst('http-format', ['POST /api/v1/format'], '400', (target, scale) =>
-    target.http('POST', `/api/v1/format?level=${'9'.repeat(1000 * scale)}`),
   ),
   command('rebuild', 'POST /api/v1/register/rebuild'),
   worst(

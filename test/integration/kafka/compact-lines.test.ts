@@ -1,4 +1,4 @@
-// Lines that 0.5.0 has stored, and new ones, are whole for every reader. kafkajs reads them without a codec for zstd.
+// Lines that the last release has stored, and new ones, are whole for every reader. kafkajs reads them without a codec for zstd.
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { test } from 'node:test';
@@ -12,7 +12,7 @@ import { NOON_MS } from '../../support/format-lines.ts';
 import { collectedRequest } from '../../support/ingest.ts';
 import { Loggers } from '../../support/loggers.ts';
 import { programFile } from '../../support/programs.ts';
-import { release } from '../../support/releases.ts';
+import { lastRelease } from '../../support/releases.ts';
 
 const consul = sharedConsul();
 const LINES = Array.from({ length: 900 }, (_, at) => ({
@@ -32,7 +32,7 @@ const rowsIn = (text: string) =>
 
 test('merged lines and the newest ones can be copied one by one', async (t) => {
   const environment = { DLOG_MERGE_AFTER_MS: '0', DLOG_PRINT_RECORDS: 'false' };
-  const main = (await release('1925b556')).logger;
+  const main = (await lastRelease()).logger;
   const loggers = await Loggers.start(t, {
     consulUrls: consul().urls,
     count: 1,

@@ -11,7 +11,6 @@ import { type CollectedLine, collectedRequest } from '../../support/ingest.ts';
 import type { LoggerProcess } from '../../support/logger-process.ts';
 import { Loggers } from '../../support/loggers.ts';
 import { Random } from '../../support/random.ts';
-import { release } from '../../support/releases.ts';
 
 const consul = sharedConsul();
 /** Not those that get the log's time, which differs between the topics. */
@@ -134,13 +133,4 @@ test('compact lines are found as the same lines in JSON, wherever they have move
   const [compact, wrapped] = await Promise.all([COMPACT, JSON_FORM].map(printed));
   assert.match(compact, /no stock/);
   assert.equal(compact, wrapped);
-});
-
-test('a leader of 0.4.0 has a collector that routes by namespace keep its lines', async (t) => {
-  const loggers = await Loggers.start(t, {
-    consulUrls: consul().urls,
-    count: 1,
-    main: (await release('d274a71d')).logger,
-  });
-  assert.equal(await post(await loggers.inSync(), 'pods.{namespace}', LINES.slice(0, 1)), 503);
 });

@@ -7,7 +7,6 @@ import { sharedConsul } from '../../support/consul.ts';
 import { damageFirstSegment } from '../../support/damaged-log.ts';
 import { eventually } from '../../support/eventually.ts';
 import { Loggers } from '../../support/loggers.ts';
-import { release } from '../../support/releases.ts';
 
 const consul = sharedConsul();
 const TIMEOUT_MS = 30_000;
@@ -81,13 +80,13 @@ test('loggers with damage in different places find it unasked, and repair each o
   assert.equal((await one.status()).uid, uid);
 });
 
-test('beside loggers of 0.4.0, which give no copies, a leader with damage hands over each time', async (t) => {
-  const old = await release('d274a71d');
+test('a read finds damage of which no member has a copy, and the rest is served', async (t) => {
   const loggers = await stoppedLoggers(t);
-  const [damaged, ...others] = loggers.all;
-  await damage(damaged, 0);
-  damaged.start();
-  for (const logger of others) logger.start(old.logger);
+  const [damaged] = loggers.all;
+  for (const logger of loggers.all) {
+    await damage(logger, 0);
+    logger.start();
+  }
   await loggers.inSync();
   assert.equal((await damaged.status()).damage, null, 'nobody has read it');
   const answer = await read(damaged, 0);
@@ -95,26 +94,4 @@ test('beside loggers of 0.4.0, which give no copies, a leader with damage hands 
   assert.deepEqual([answer.status, code, outcome], [500, 'log-damaged', 'none']);
   assert.match((await damaged.status()).damage, /^segment 0 from 0 on, byte 0: the CRC is/);
   assert.equal((await read(damaged, RECORDS - 1)).status, 200, 'what is whole is served');
-
-  const otherLeader = () =>
-    eventually('another one leads', async () => {
-      const leader = await loggers.inSync();
-      return leader !== damaged && leader;
-    });
-  const leaderships = () => damaged.lines.filter((line) => line.includes('"event":"leading"')).length;
-  for (let round = 0; round < 2; round += 1) {
-    const body = JSON.stringify({ to: damaged.id });
-    const init = { method: 'POST', headers: { 'content-type': 'application/json' }, body };
-    const { api } = await otherLeader();
-    const before = leaderships();
-    const transfer = await request(`${api}/api/v1/leader/transfer`, init);
-    assert.equal(transfer.status, 202, await transfer.text());
-    await eventually('it has led', () => leaderships() > before);
-  }
-
-  const [upgraded] = loggers.others(await otherLeader()).filter((logger) => logger !== damaged);
-  await upgraded.terminate();
-  upgraded.start();
-  await eventually('it is repaired', async () => (await damaged.status())?.damage === null);
-  assert.equal((await (await read(damaged, 0)).json()).value, valueAt(0));
 });

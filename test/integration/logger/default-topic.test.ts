@@ -23,10 +23,9 @@ test('all loggers agree on the name of the default topic', async (t) => {
   };
   await succeed(await loggers.inSync(), 'POST', '/log', ['a', 'b']);
 
-  await t.test('a majority renames it, and a plain log keeps its level', async () => {
-    const leader = await restart([one, two], 'audit');
+  await t.test('a majority renames it', async () => {
+    await restart([one, two], 'audit');
     await assertServed('audit', ['a', 'b']);
-    assert.equal((await leader.status())?.format.level, 1);
   });
 
   await t.test('the name of a topic is refused, also by a wiped logger', async () => {

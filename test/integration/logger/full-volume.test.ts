@@ -1,7 +1,6 @@
 // The chart's volume at 1/128 of its size, in the state in which it spends its life: full.
 import assert from 'node:assert/strict';
 import { globSync } from 'node:fs';
-import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { requestOf } from '../../bench/pods/requests.ts';
 import { sharedConsul } from '../../support/consul.ts';
@@ -17,7 +16,7 @@ import {
 } from '../../support/full-volume.ts';
 import { Loggers } from '../../support/loggers.ts';
 import { Random } from '../../support/random.ts';
-import { release } from '../../support/releases.ts';
+import { lastRelease } from '../../support/releases.ts';
 import { S3Server } from '../../support/s3-server.ts';
 
 const VOLUME_BYTES = 64 * 2 ** 20;
@@ -64,7 +63,7 @@ const untilQuiet = (logger) =>
   );
 
 describe('a full volume', { concurrency: true }, () => {
-  it('with a bucket recovers from 0.7.0 by the upgrade, and then indexes all new lines', async (t) => {
+  it('with a bucket is upgraded from the last release, and indexes all old and new lines', async (t) => {
     const s3 = await S3Server.start();
     t.after(() => s3.close());
     const bucket = { ...s3.environment, DLOG_BUCKET_URL: s3.newUrl(), DLOG_BUCKET_BACKUP_MS: '500' };
@@ -75,13 +74,11 @@ describe('a full volume', { concurrency: true }, () => {
     });
     const [logger] = loggers.all;
     const { api } = logger;
-    logger.start(join((await release('d237e23e')).directory, 'dist/logger/main.js'));
+    logger.start((await lastRelease()).logger);
     await loggers.inSync();
     await createPodsTopic(api, -1);
     await appendFiller(api, 0.92 * VOLUME_BYTES);
     await sendLines([api], 1000, 'before');
-    const isStuck = () => logger.lines.some((line) => line.includes('New records are not indexed'));
-    await eventually('the index of 0.7.0 stops', isStuck, PATIENCE_MS);
 
     await logger.terminate();
     logger.start();

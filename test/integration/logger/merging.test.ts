@@ -1,9 +1,8 @@
-// Merging with real loggers: through a SIGKILL of the leader, on a logger that was wiped, beside 0.3.0, after an upgrade, and with a bucket.
+// Merging with real loggers: through a SIGKILL of the leader, on a logger that was wiped, after an upgrade, and with a bucket.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { endOffsetOf } from '../../../src/batch/index.ts';
-import { FORMAT } from '../../../src/log/index.ts';
 import { runCli } from '../../support/cli.ts';
 import { sharedConsul } from '../../support/consul.ts';
 import { eventually } from '../../support/eventually.ts';
@@ -12,7 +11,7 @@ import { batchOf } from '../../support/kafka-batches.ts';
 import { KafkaClient } from '../../support/kafka-client.ts';
 import type { LoggerProcess } from '../../support/logger-process.ts';
 import { Loggers } from '../../support/loggers.ts';
-import { release } from '../../support/releases.ts';
+import { lastRelease } from '../../support/releases.ts';
 import { S3Server } from '../../support/s3-server.ts';
 
 const consul = sharedConsul();
@@ -26,7 +25,6 @@ const ROUNDS_MS = 3000;
 /** Too short to be compressed on its own. */
 const lineOf = (number: number): string =>
   JSON.stringify({ number, msg: `line${number} `.padEnd(440, 'done ') });
-const levelOf = async (logger: LoggerProcess) => (await logger.status())?.format.level;
 const textAt = async ({ api }: LoggerProcess, path: string) => (await fetch(`${api}${path}`)).text();
 const metricOf = async (logger: LoggerProcess, name: string) =>
   Number(new RegExp(`^distributed_logger_${name} (.*)$`, 'm').exec(await textAt(logger, '/metrics'))?.[1]);
@@ -118,7 +116,7 @@ test('small batches shrink on every logger, and readers and producers notice not
 
   await compress('events', 'zstd');
   await compress(loggers.cluster, null);
-  await eventually('merging to begin', async () => (await levelOf(first)) === FORMAT.merged);
+  await eventually('merging to begin', async () => (await metricOf(first, 'merge_saved_bytes_total')) > 0);
   await first.kill();
   await first.wipe();
   first.start();
@@ -137,41 +135,7 @@ test('small batches shrink on every logger, and readers and producers notice not
   assert.ok(batches.equals(await batchesAt(await loggers.inSync())));
 });
 
-test('merging begins neither beside a logger of 0.3.0, nor because the volumes were replaced since', async (t) => {
-  const loggers = await Loggers.make(t, { consulUrls: consul().urls, environment: AT_ONCE });
-  const [first, replaced, old] = loggers.all;
-  const ASKED = { DLOG_MERGE: 'true' };
-  const restart = async (logger: LoggerProcess, environment = {}) => {
-    await logger.terminate();
-    logger.start(undefined, environment);
-    await loggers.inSync();
-  };
-  const assertNotMerging = async () => {
-    await sleep(ROUNDS_MS);
-    for (const logger of loggers.all) assert.ok((await levelOf(logger)) < FORMAT.merged);
-  };
-  old.start((await release('052873f1')).logger);
-  for (const logger of [first, replaced]) logger.start(undefined, ASKED);
-  const elected = await loggers.inSync();
-  await succeed(elected, 'PATCH', `/topics/${loggers.cluster}`, { settings: { 'compression.type': 'zstd' } });
-  await appendLines(elected);
-  if (elected !== first) await succeed(elected, 'POST', '/leader/transfer', { to: first.id });
-  await eventually('a logger of this version leads', async () => (await loggers.inSync()) !== old);
-  await assertNotMerging();
-
-  await restart(old);
-  await replaced.terminate();
-  await replaced.wipe();
-  await restart(replaced);
-  // Now only the new volume can object.
-  await restart(old, ASKED);
-  await assertNotMerging();
-
-  await restart(replaced, ASKED);
-  await eventually('merging', async () => (await levelOf(first)) === FORMAT.merged);
-});
-
-test('after an upgrade, merging waits for DLOG_MERGE, and then reaches the bucket', async (t) => {
+test('after an upgrade, merging waits while DLOG_MERGE is false, and then reaches the bucket', async (t) => {
   const loggers = await Loggers.make(t, { consulUrls: consul().urls, count: 1, environment: AT_ONCE });
   const [logger] = loggers.all;
   const run = async (program?: string, environment = {}) => {
@@ -179,18 +143,17 @@ test('after an upgrade, merging waits for DLOG_MERGE, and then reaches the bucke
     logger.start(program, environment);
     await loggers.inSync();
   };
-  await run((await release('052873f1')).logger);
+  await run((await lastRelease()).logger);
   await succeed(logger, 'PATCH', `/topics/${loggers.cluster}`, { settings: { 'compression.type': 'zstd' } });
-  await run();
+  await run(undefined, { DLOG_MERGE: 'false' });
   await appendLines(logger);
   await sleep(ROUNDS_MS);
-  assert.equal(await levelOf(logger), FORMAT.partitions);
+  assert.equal(await metricOf(logger, 'merge_saved_bytes_total'), 0);
   const s3 = await S3Server.start();
   t.after(() => s3.close());
   const url = s3.newUrl();
-  await run(undefined, { ...s3.environment, DLOG_MERGE: 'true', DLOG_BUCKET_URL: url });
+  await run(undefined, { ...s3.environment, DLOG_MERGE: 'auto', DLOG_BUCKET_URL: url });
   await eventually('merging', async () => (await metricOf(logger, 'merge_saved_bytes_total')) > 256 * KiB);
-  assert.equal(await levelOf(logger), FORMAT.merged);
 
   await eventually('a backup', async () => (await call(logger, 'POST', '/backups')).ok);
   const rowsOf = (text: string) =>

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { Kafka, logLevel } from 'kafkajs';
 import { LogClient } from '../../../src/client/index.ts';
-import { FORMAT } from '../../../src/log/index.ts';
+import { FORMAT_MIN } from '../../../src/log/index.ts';
 import { sharedConsul } from '../../support/consul.ts';
 import { eventually } from '../../support/eventually.ts';
 import { appendCompressed, succeed, valuesAt } from '../../support/features.ts';
@@ -94,7 +94,7 @@ test('with a majority up, every feature works', async (t: TestContext) => {
 
   for (const when of ['first', 'again']) {
     const leader = await restartTwo();
-    assert.equal((await leader.status())?.format.level, when === 'first' ? 1 : FORMAT.packs);
+    assert.equal((await leader.status())?.format.level, FORMAT_MIN);
     await t.test(`${when}: compressed batches`, async () => {
       assert.equal(await appendCompressed(leader, loggers.cluster), STORED_AS_GZIP);
     });
@@ -106,9 +106,8 @@ test('with a majority up, every feature works', async (t: TestContext) => {
     await t.test(`${when}: groups of KIP-848`, () => joinWithKip848(leader, loggers.cluster));
   }
 
-  await t.test('the absent member catches up, and takes the level', async () => {
+  await t.test('the absent member catches up', async () => {
     absent.start();
     assert.deepEqual(await valuesAt(absent, '/log?offset=0', 2), ['compressed', 'compressed']);
-    assert.equal((await absent.status())?.format.level, FORMAT.packs);
   });
 });

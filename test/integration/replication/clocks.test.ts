@@ -11,7 +11,7 @@ import { sharedConsul } from '../../support/consul.ts';
 import { eventually } from '../../support/eventually.ts';
 import type { LoggerProcess } from '../../support/logger-process.ts';
 import { Loggers } from '../../support/loggers.ts';
-import { RELEASES, release } from '../../support/releases.ts';
+import { lastRelease } from '../../support/releases.ts';
 
 const consul = sharedConsul();
 const WRONG_CLOCK = fileURLToPath(new URL('../../support/wrong-clock.js', import.meta.url));
@@ -191,18 +191,16 @@ test('a logger starts eight days behind while another is down, and leads an empt
   assert.equal((await cluster.append('payment', first)).offset, payment.offset);
 });
 
-for (const name of RELEASES)
-  test(`a logger starts eight days behind beside two of ${name}, and leads an empty log`, async (t) => {
-    const old = await release(name);
-    const cluster = await Cluster.make(t, 7 * DAY_MS);
-    const [wrong, ...others] = cluster.loggers.all as [LoggerProcess, ...LoggerProcess[]];
-    for (const logger of others) logger.start(old.logger);
-    // An old logger must lead first: those of f669eaa do not confirm a change of members to a newer leader.
-    await cluster.loggers.inSync();
-    await cluster.startWrong(-LEAP_MS, wrong);
-    await lead(cluster, wrong);
-    assert.ok(Math.abs(await cluster.logAheadMs()) < MINUTE_MS);
-  });
+test('a logger starts eight days behind beside two of the last release, and leads an empty log', async (t) => {
+  const old = await lastRelease();
+  const cluster = await Cluster.make(t, 7 * DAY_MS);
+  const [wrong, ...others] = cluster.loggers.all as [LoggerProcess, ...LoggerProcess[]];
+  for (const logger of others) logger.start(old.logger);
+  await cluster.loggers.inSync();
+  await cluster.startWrong(-LEAP_MS, wrong);
+  await lead(cluster, wrong);
+  assert.ok(Math.abs(await cluster.logAheadMs()) < MINUTE_MS);
+});
 
 test('all clocks jump eight days ahead and return: log time has hardly followed', async (t) => {
   const cluster = await Cluster.start(t, 7 * DAY_MS);

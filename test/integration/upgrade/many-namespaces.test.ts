@@ -1,21 +1,17 @@
-// More namespaces than version 0.5.0 has partitions: beside it, after its upgrade, through a failover and on a wiped logger.
+// More namespaces than a log below level 9 has partitions: after the upgrade of such a log, through a failover and on a wiped logger.
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { test } from 'node:test';
 import { recordsOf } from '../../../src/batch/index.ts';
 import { FORMAT } from '../../../src/log/index.ts';
-import { runCli } from '../../support/cli.ts';
 import { sharedConsul } from '../../support/consul.ts';
-import { eventually } from '../../support/eventually.ts';
-import { call, succeed, valuesAt } from '../../support/features.ts';
+import { succeed, valuesAt } from '../../support/features.ts';
 import { KafkaClient } from '../../support/kafka-client.ts';
 import type { LoggerProcess } from '../../support/logger-process.ts';
 import { Loggers } from '../../support/loggers.ts';
-import { release } from '../../support/releases.ts';
+import { lastRelease } from '../../support/releases.ts';
 
 const consul = sharedConsul();
-const OLD = (await release('1925b556')).logger;
-const EXIT_CONFIG = 78;
 const NAMESPACES = Array.from({ length: 600 }, (_, at) => `team-${at}`);
 
 async function write({ api }: LoggerProcess, namespaces: readonly string[], text: string): Promise<void> {
@@ -41,67 +37,17 @@ async function fetched({ kafka }: LoggerProcess, topic: string, fetchOffset: num
   return [...recordsOf([responses[0].partitions[0].records])];
 }
 
-const warningOf = async (logger: LoggerProcess) =>
-  (await logger.status())?.warnings?.find(({ code }) => code === 'too-many-topics')?.message;
-
-test('600 namespaces get their topics once no member is older and a person agrees, and keep their lines', async (t) => {
+test('600 namespaces get their topics in an upgraded log, and keep their lines', async (t) => {
   const environment = { DLOG_SEGMENT_SIZE_BYTES: String(1024 * 1024) };
-  const loggers = await Loggers.start(t, { consulUrls: consul().urls, kafka: true, count: 3, environment });
-  const [old] = loggers.others(await loggers.inSync());
-  await old.terminate();
-  old.start(OLD);
+  const loggers = await Loggers.make(t, { consulUrls: consul().urls, kafka: true, environment });
+  for (const logger of loggers.all) logger.start((await lastRelease()).logger);
   let leader = await loggers.inSync();
   await succeed(leader, 'PUT', '/topics/pods', { settings: { 'budget.bytes': '-1', 'otlp.format': 'line' } });
-
-  await t.test('beside 0.5.0, the status says why they do not', async () => {
-    await succeed(leader, 'PUT', '/topics/orders', { partitions: 400 });
-    await write(leader, NAMESPACES.slice(0, 20), 'early');
-    assert.equal((await valuesAt(old, '/topics/pods/log?offset=0', 11)).length, 11);
-    assert.match(await eventually('a warning', () => warningOf(leader)), /reads only up to 8: upgrade it/);
-    const refused = await call(leader, 'PUT', '/topics/wide', { partitions: 101 });
-    assert.equal((await refused.json()).code, 'topics-unsupported');
-  });
-
-  const raise = (level: string) => runCli(['raise-format', level, '--url', leader.api]);
-
-  await t.test('a person cannot lock that member out', async () => {
-    assert.match((await raise('9')).errors, /reads only up to 8: upgrade it/);
-  });
-
-  await t.test('the upgrade alone leaves the level, also under a leader with a new volume', async () => {
-    await old.terminate();
-    await old.wipe();
-    old.start();
-    leader = await loggers.inSync();
-    await eventually(
-      'the new volume leads',
-      async () => (await runCli(['transfer', old.id, '--url', leader.api])).code === 0,
-    );
-    leader = await loggers.inSync();
-    await write(leader, NAMESPACES.slice(20), 'diverted');
-    await eventually('the warning names the step', async () =>
-      (await warningOf(leader))?.includes('dlog raise-format 9'),
-    );
-    assert.equal((await raise('99')).code, 1);
-    for (const level of ['99', '0', 'x'])
-      assert.equal((await call(leader, 'POST', `/format?level=${level}`)).status, 400);
-    assert.equal((await leader.status())?.format.level, FORMAT.pods);
-  });
-
-  await t.test('a person raises it', async () => {
-    const { output, errors } = await raise('9');
-    assert.match(errors, /^In the cluster .* this will:\n- raise the format level from 8 to 9/);
-    assert.equal(output, 'the log now has format level 9\n');
-    assert.deepEqual(await raise('9'), {
-      code: 0,
-      output: 'the log has format level 9 already\n',
-      errors: '',
-    });
-    await eventually('no warning', async () => (await warningOf(leader)) === undefined);
-    await succeed(leader, 'DELETE', '/topics/orders');
-    await write(leader, NAMESPACES, 'first');
-    assert.equal((await leader.status())?.format.level, FORMAT.namespaces);
-  });
+  assert.equal((await leader.status())?.format.level, FORMAT.pods);
+  await Promise.all(loggers.all.map((logger) => logger.terminate()));
+  for (const logger of loggers.all) logger.start();
+  leader = await loggers.inSync();
+  await write(leader, NAMESPACES, 'first');
 
   await t.test('the lines outlast a new segment, a failover and a wiped volume', async () => {
     for (const _ of [1, 2]) await succeed(leader, 'POST', '/log', [randomBytes(450_000).toString('base64')]);
@@ -121,13 +67,5 @@ test('600 namespaces get their topics once no member is older and a person agree
       assert.ok(Math.abs(timestampMs - fromMs) < 600_000, `Kafka's clients get the time ${timestampMs}`);
     }
     assert.match(await succeed(wiped, 'GET', '/search?topic=pods.team-599&q=first'), /"first"/);
-  });
-
-  await t.test('0.5.0 refuses the data', async () => {
-    await old.terminate();
-    old.start(OLD);
-    assert.equal((await old.exited).code, EXIT_CONFIG);
-    const reason = 'has format 9, but this version reads only up to 8';
-    await eventually('its reason', () => old.lines.some((line) => line.includes(reason)));
   });
 });

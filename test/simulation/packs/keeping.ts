@@ -74,7 +74,12 @@ export class Keeping {
       members: () => {
         for (const member of driver!.members)
           if (member.connected || member.id === id)
-            profiles.heard(member.id, { maxFormat: 0, topicSetting: 'logs', partitions: 1, keeps: variables.get(member.id)! });
+            profiles.heard(member.id, {
+              maxFormat: 0,
+              topicSetting: 'logs',
+              partitions: 1,
+              keeps: variables.get(member.id)!,
+            });
         if (ids().length > 0) this.shelf.consent.decides(ids());
         return profiles.keepSettings;
       },

@@ -496,7 +496,7 @@ test('compact lines get columns around other records, free their space, and are 
   assert.deepEqual(rest, before.subarray(-rest.length));
 });
 
-test('a topic without compact lines gets no columns, which older loggers cannot read', async () => {
+test('a topic without compact lines gets no columns', async () => {
   const { log, send, cleanLater } = await linesLog();
   await send(100);
   await cleanLater();

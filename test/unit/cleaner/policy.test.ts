@@ -30,10 +30,7 @@ describe('the retention in force', () => {
     ['they hold once the log has it', [short, set, set], SHORT, true],
   ])
     test(what, () => {
-      assert.deepEqual(
-        agreedRetention(members, hasBucket),
-        expected,
-      );
+      assert.deepEqual(agreedRetention(members, hasBucket), expected);
     });
 });
 

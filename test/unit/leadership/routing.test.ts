@@ -113,7 +113,7 @@ test('a refusal is remembered until another leader has had its label for ten min
   assert.equal(routing.report().wasRefused, false);
 });
 
-test('an older follower, which sends no report, succeeds only if its pod shows that it does better', () => {
+test('a follower without a recent report succeeds only if its pod shows that it does better', () => {
   const { a, reports, routing, after } = leader({ role: 'follower' });
   reports.routes = [];
   routing.sawPods(null);

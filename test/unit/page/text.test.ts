@@ -16,12 +16,11 @@ describe('the banner after a change of the leader', () => {
       'Leader changed 12 s ago: logger-0 → logger-1 (connection lost). No leader for 47 ms, writes back after 61 ms.',
     ));
 
-  it('omits what older loggers do not send and what is not known yet', () => {
+  it('omits what is not known yet', () => {
     const short = 'Leader changed 0 s ago: logger-0 → logger-1.';
-    assert.equal(changeText([latest, earlier], 99_900), short);
     const unknown = { ...latest, reason: null, withoutLeaderMs: null, withoutWritesMs: null };
-    assert.equal(changeText([unknown, earlier], 100_000), short);
-    assert.equal(changeText([latest, { ...earlier, leader: null }], 100_000)?.includes('→'), false);
+    assert.equal(changeText([unknown, earlier], 99_900), short);
+    assert.equal(changeText([unknown, { ...earlier, leader: null }], 100_000)?.includes('→'), false);
   });
 
   it('shows a reason that this page does not know', () =>

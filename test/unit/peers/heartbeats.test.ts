@@ -44,7 +44,7 @@ describe('heartbeats', () => {
     });
   });
 
-  it('are exchanged with loggers of version 0.1.0', async (t) => {
+  it('are exchanged with loggers of version 0.11.0', async (t) => {
     const header =
       '{"type":"beat","beat":{"promisedEpoch":5,"claim":{"epoch":5,"incarnation":"i"},"established":true},"echoMs":null}';
     const recorded = Buffer.from(`\0\0\0}\0\0\0q\0\0\0\0\x02\x90\xed\x10${header}`, 'latin1');
@@ -129,8 +129,9 @@ describe('heartbeats', () => {
         }
       });
     });
-    await until('a reports a clock', () => a.clocks.length > 0);
-    assert.equal(a.clocks[0].wallMs, wallMs);
+    // The first one is from the hello.
+    await until('a reports a clock', () => a.clocks.length > 1);
+    assert.equal(a.clocks[1].wallMs, wallMs);
   });
 
   it('report the log time of a logger that has one, in its hello', async (t) => {
@@ -142,7 +143,7 @@ describe('heartbeats', () => {
 
   it('report no missing or invalid clocks', () => {
     const payload = Buffer.alloc(0);
-    assert.equal(decodeEcho({ header: { type: 'echo', echoMs: 1 }, payload }).wallMs, undefined);
+    assert.throws(() => decodeEcho({ header: { type: 'echo', echoMs: 1 }, payload }), MalformedFrame);
     const hello = {
       magic: 'distributed-logger',
       version: 1,

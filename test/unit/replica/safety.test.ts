@@ -30,11 +30,12 @@ function remember(story: Story, id: string, what: Partial<DurableState>): void {
 /** Sends a promise request from `from` to `id`. */
 function askPromise(story: Story, id: string, from: string, claim: Claim): void {
   const leader = { id: from, incarnation: claim.incarnation, api: `http://${from}`, peer: `${from}:1` };
+  const { membersSeen: members, membersVersion: version } = story.state(id);
   story.sent.length = 0;
   story.event(id, {
     type: 'message',
     link: linkTo(story, id, from),
-    message: { type: 'promise', claim, leader },
+    message: { type: 'promise', claim, leader, electorate: { members, version } },
   });
 }
 

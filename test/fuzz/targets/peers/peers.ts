@@ -33,6 +33,7 @@ interface Case {
 }
 
 const CLAIM = { epoch: 1, incarnation: 'incarnation' };
+const ELECTORATE = { members: [], version: { epoch: 0, revision: 0 } };
 const LEADER = {
   id: 'logger-1',
   incarnation: CLAIM.incarnation,
@@ -87,7 +88,7 @@ function leaderSays(first: number, match: Step): Step[] {
   };
   return [
     { header: hello(), answer: 'welcome' },
-    { header: { type: 'promise', claim: CLAIM, leader: LEADER }, answer: 'promised' },
+    { header: { type: 'promise', claim: CLAIM, leader: LEADER, electorate: ELECTORATE }, answer: 'promised' },
     { header: { type: 'follow', claim: CLAIM, stream: 1, start: first, from: null }, answer: 'tail' },
     match,
     { header: { type: 'pair', ...STREAM, pair: { epoch: 1, start: first } }, answer: 'ack' },

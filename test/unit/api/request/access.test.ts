@@ -64,7 +64,6 @@ const ALLOWED: Readonly<Record<string, readonly [AccessRole, ...AccessRole[]]>> 
   'DELETE /api/v1/groups/{group}': ['read', 'operate'],
   'POST /api/v1/register/rebuild': ['operate'],
   'POST /api/v1/leader/give-up': ['operate'],
-  'POST /api/v1/format': ['operate'],
   'POST /api/v1/backups': ['operate'],
   'GET /api/v1/erasure': ['operate'],
   'GET /api/v1/erasure/plan': ['operate'],

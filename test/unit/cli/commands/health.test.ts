@@ -70,12 +70,9 @@ test('a missing member is a problem, and a greater one if the next loss stops wr
   const unsorted = statusOf([true, true, true, false, false], { toleratedLosses: 0 });
   const [problem] = problemsIn([{ ...unsorted, members: unsorted.members.toReversed() }]);
   assert.equal(problem, 'not connected: logger-3, logger-4');
-  // An older leader omits how many losses the cluster tolerates.
-  const { toleratedLosses: _, ...older } = statusOf([true, true, false]);
-  assert.deepEqual(problemsIn([older as Status]), atRisk);
 });
 
-test('the members are judged by the leader, since an older follower knows only its own connections', () => {
+test('the members are judged by the leader, since a follower may know only its own connections', () => {
   const follower = statusOf([true, false, false], { id: 'logger-1', role: 'follower' });
   assert.deepEqual(problemsIn([follower, healthy]), []);
   assert.deepEqual(problemsIn([follower]), []);
