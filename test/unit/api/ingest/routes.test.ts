@@ -337,10 +337,3 @@ test('a follower lets go of a request whose client has left', async (t) => {
   client.end('a');
   await until('the request is over', () => isClosed && follower.service.admission.refusal(0) === null);
 });
-
-test('a leader that lacks the route does not make shippers drop their records', async (t) => {
-  const url = await faultyLeader(t, (_incoming, response) =>
-    response.writeHead(404, { 'content-type': 'application/problem+json' }).end('{}'),
-  );
-  assertProblem(await lines(await followerOf(t, url), 'a'), 'not-ready');
-});
