@@ -12,6 +12,8 @@ data:
         exclude: [/var/log/pods/*/otel-collector/*.log]
         include_file_path: true
         operators: [{ type: container, max_log_size: 256KiB }]
+        # By default, lines are dropped while the queue cannot be written.
+        retry_on_failure: { enabled: true, max_elapsed_time: 0 }
     processors:
       k8s_attributes:
         filter: { node_from_env_var: NODE_NAME }
