@@ -7,7 +7,7 @@ import { byId, element, fill } from './dom.js';
 const URGENT = ['disk-full', 'log-damaged'];
 
 /** @param {Status} status */
-export function showWarnings({ id, warnings = [], open = [] }) {
+export function showWarnings({ id, warnings, open = [] }) {
   // The notice above tells these, and sooner.
   const isTold = (/** @type {Warning} */ { code, logger }) =>
     code === 'no-leader' || (logger === id && ['log-damaged', 'consul-unreachable'].includes(code));
