@@ -101,7 +101,7 @@ declare module 'fastify' {
 }
 
 const METHODS = new Set(['GET', 'HEAD', 'POST', 'PUT', 'PATCH', 'DELETE', 'OPTIONS']);
-export const LOG_ROUTE = '/api/v1/log';
+const LOG_ROUTE = '/api/v1/log';
 const TOPIC_LOG_ROUTE = '/api/v1/topics/:topic/log';
 export const OTLP_ROUTE = '/v1/logs';
 export const LOKI_OTLP_ROUTE = '/otlp/v1/logs';

@@ -45,8 +45,8 @@ export const BUCKET_MUTANTS: Readonly<Record<string, SourceMutant>> = {
   'the sweep ignores pins': mutant(SWEEP, 'kept.map(keysOf)', '[horizon].map(keysOf)', unit),
   "the log's retention expires records that belong in the bucket": mutant(
     'src/cleaner/policy.ts',
-    ' && !hasBucket',
-    '',
+    ' && !hasBucket) return null',
+    ') return null',
     withBucket,
   ),
   'compaction skips what is in the bucket': mutant(

@@ -180,15 +180,8 @@ export const BUDGET_MUTANTS = mutantsOf({
   'a pattern forgets the earlier age': [PATTERNS, '...earlier, ...own', '...own', patterns],
   'a budget takes the last partitions': [
     ROUTING,
-    'NARROW_PARTITIONS_MAX - SPARE_PARTITIONS',
-    'NARROW_PARTITIONS_MAX',
-    routing,
-  ],
-  'routing ends a rollback': [ROUTING, 'isAutomatic: true', 'isAutomatic: false', routing],
-  "a producer's new topic ends a rollback": [
-    'src/service/auto-creation.ts',
-    'isAutomatic: true',
-    'isAutomatic: false',
+    'used + SPARE_PARTITIONS < PARTITIONS_MAX',
+    'used < PARTITIONS_MAX',
     routing,
   ],
 });

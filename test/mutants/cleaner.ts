@@ -105,7 +105,7 @@ const EXPIRING: Faults = {
   'one logger can leave the bucket': [POLICY, 'members.every(', 'members.some(', policy],
   'retention deletes what a new bucket is to save': [
     POLICY,
-    "member.bucket === 'set' && !log.hasBucket",
+    "member.bucket === 'set' && !hasBucket",
     'false',
     policy,
   ],

@@ -20,8 +20,8 @@ const FAULTS: Readonly<Record<string, readonly [file: string, find: string, repl
     'the shortest retention of any member counts': [POLICY, '[majorityOf(wishes.length) - 1]', '[0]', policy],
     'a member that is down agrees to anything': [
       POLICY,
-      "member === 'older' && log.isTight",
-      "typeof member === 'string'",
+      "if (member === 'unheard') return KEEP_ALL;",
+      "if (member === 'unheard') return members[0];",
       policy,
     ],
     "the log's segments go by one logger's retention": [
@@ -52,8 +52,8 @@ const FAULTS: Readonly<Record<string, readonly [file: string, find: string, repl
     'one member leaves the bucket for all': [POLICY, 'members.every(', 'members.some(', policy],
     'limits for the volume apply before the log has its bucket': [
       POLICY,
-      ' && !log.hasBucket',
-      ' && false',
+      ' && !hasBucket ?',
+      ' && false ?',
       policy,
     ],
     'one member gives the log a bucket': [BUCKET, '!this.#parts.isWanted()', 'false', repair],

@@ -85,9 +85,18 @@ const CHOOSING: Faults = {
     'false',
     merger,
   ],
-  'a merged pack needs no format level': [MERGER, '{ format: FORMAT.merged }, ', '', merger],
-  'one old volume does not keep the level': [POLICY, ' && !consents.includes(false)', '', policy],
-  'a wiped leader raises the level': [POLICY, 'hasMajority && ', '', policy],
+  'the raise lets idle groups expire': [
+    'src/log/format/commands.ts',
+    ", deleteGroup: '' }",
+    ' }',
+    unit('service/raise'),
+  ],
+  'a merged pack needs no format level': [
+    'src/service/appends.ts',
+    'proposeAtLevel(FORMAT_MIN, 1',
+    'proposeAtLevel(1, 1',
+    unit('service/raise'),
+  ],
 };
 
 const EXPIRING: Faults = {

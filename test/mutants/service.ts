@@ -125,8 +125,8 @@ const TOO_EARLY: Faults = {
   ],
   'a command is acknowledged when it is appended': [
     'src/service/appends.ts',
-    'await this.#withinDeadline(replicated.propose(encodeCommands(all, this.#time()), all.length, null));',
-    'replicated.propose(encodeCommands(all, this.#time()), all.length, null).catch(() => {});',
+    'await this.#proposeAtLevel(level, commands.length, (timeMs) => encodeCommands(commands, timeMs));',
+    'this.#proposeAtLevel(level, commands.length, (timeMs) => encodeCommands(commands, timeMs)).catch(() => {});',
   ],
   'a topic is found before its creation is committed': [
     TOPICS,
@@ -140,8 +140,8 @@ const TOO_EARLY: Faults = {
   ],
   'a deletion is acknowledged before it is committed': [
     CHANGES,
-    'await appends.command({ delete: topic.topicId }, ...more);',
-    'appends.command({ delete: topic.topicId }, ...more).catch(() => {});',
+    'await appends.command({ delete: topic.topicId }, ...(gains ? [BEGIN_PACKS] : []));',
+    'appends.command({ delete: topic.topicId }, ...(gains ? [BEGIN_PACKS] : [])).catch(() => {});',
   ],
   'a topic counts as deleted before that is committed': [
     ACCESS,

@@ -72,12 +72,6 @@ const FAULTS: Readonly<Record<string, readonly [file: string, find: string, repl
       'budgetBytes = this.#leftBytes',
       disk,
     ],
-    'a deletion raises the level above what a member reads': [
-      CHANGES,
-      'gains && formatObstacle(FORMAT.packs) === null',
-      'gains',
-      full,
-    ],
     'the deletion of a small topic raises the level': [
       CHANGES,
       '(log.isTight || (await isLarge(topic)))',

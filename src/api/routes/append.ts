@@ -28,7 +28,7 @@ import type { ApiContext, Sample } from '../context.ts';
 import { refuseUnlessLeading } from '../leader/redirect.ts';
 import { json, type Operation } from '../openapi.ts';
 import { CODING_PARAMETER, PRODUCER_ERRORS, PRODUCER_PARAMETERS } from '../request/append-fields.ts';
-import { type BodyLimit, receiveBody, refuseDeclaredSize, tooLarge } from '../request/body.ts';
+import { type BodyLimit, receiveBody, refuseDeclaredSize } from '../request/body.ts';
 import { contentType, readQuery, requireSequences, stampAfter, stampOf } from '../request/parameters.ts';
 import { batchOfElements, batchOfRaw, type RecordLimits } from '../request/records.ts';
 import { inPath } from '../request/rule.ts';
@@ -74,22 +74,6 @@ function namingLines(error: unknown, url: string): unknown {
   return new LoggerError(error.code, `${error.message}. To store each line as it is, send it to ${route}`, {
     cause: error.cause,
     extra: error.extra,
-  });
-}
-
-/** Appends a message of the append stream as if it were the body of a POST with a record batch. */
-export function appendMessage(
-  body: Buffer,
-  socket: Socket,
-  sample: Sample,
-  context: ApiContext,
-): Promise<AppendResult> {
-  const { service, limits } = context;
-  refuseUnlessLeading(service);
-  if (body.length > limits.bodyBytes) throw tooLarge(limitOf(BATCH_TYPE, limits));
-  return admit(service, service.topics.default.partition(0), socket, sample, (ticket) => {
-    ticket.resize(body.length);
-    return prepare(BATCH_TYPE, body, { headers: {}, sample }, ticket, context);
   });
 }
 

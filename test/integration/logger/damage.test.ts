@@ -92,6 +92,6 @@ test('a read finds damage of which no member has a copy, and the rest is served'
   const answer = await read(damaged, 0);
   const { code, outcome } = await answer.json();
   assert.deepEqual([answer.status, code, outcome], [500, 'log-damaged', 'none']);
-  assert.match((await damaged.status()).damage, /^segment 0 from 0 on, byte 0: the CRC is/);
+  assert.match((await damaged.status()).damage, /^position \d+, byte 0: the CRC is/);
   assert.equal((await read(damaged, RECORDS - 1)).status, 200, 'what is whole is served');
 });

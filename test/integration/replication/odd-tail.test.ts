@@ -93,17 +93,18 @@ test('an operator gives up the offset in doubt, and nothing else', async (t) => 
   await flipBit(damaged);
   behind.start();
   damaged.start();
+  // These are positions in the log, which begins with the raise of its format level.
   await eventually('it names the command', async () =>
-    (await behind.status())?.obstacle?.includes('dlog give-up 1-1'),
+    (await behind.status())?.obstacle?.includes('dlog give-up 2-2'),
   );
   const giveUp = (...words) => runCli(['give-up', ...words, '--json', '--url', behind.api]);
-  assert.deepEqual(JSON.parse((await giveUp()).output), { offsets: '1-1' });
-  assert.match((await giveUp('0-1')).errors, /the offsets in doubt are 1-1, not 0-1/);
-  const declined = runInProcess(['give-up', '1-1', '--url', behind.api], { confirm: async () => false });
+  assert.deepEqual(JSON.parse((await giveUp()).output), { offsets: '2-2' });
+  assert.match((await giveUp('1-2')).errors, /the offsets in doubt are 2-2, not 1-2/);
+  const declined = runInProcess(['give-up', '2-2', '--url', behind.api], { confirm: async () => false });
   assert.equal((await declined.done).code, 'not-confirmed');
-  assert.match(declined.notes.join('\n'), /^In the cluster .*offsets 1-1.*without logger-\d$/s);
-  assert.equal(JSON.parse((await giveUp('1-1')).output).leader, behind.id);
-  assert.equal(JSON.parse((await giveUp('1-1')).errors).error.code, 'leader-present');
+  assert.match(declined.notes.join('\n'), /^In the cluster .*offsets 2-2.*without logger-\d$/s);
+  assert.equal(JSON.parse((await giveUp('2-2')).output).leader, behind.id);
+  assert.equal(JSON.parse((await giveUp('2-2')).errors).error.code, 'leader-present');
   await fetch(`${behind.api}/api/v1/log`, { method: 'POST', body: 'later' });
   await loggers.inSync(loggers.all.map(({ id }) => id));
   for (const logger of [damaged, behind]) assert.deepEqual(await valuesOf(logger), ['earlier', 'later']);
