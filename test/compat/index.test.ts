@@ -1,7 +1,6 @@
 // An index must outlive an upgrade, also one that raises INDEX_VERSION: otherwise all loggers would rebuild theirs at once. So today's
 // engine must use the blocks of the last release, and find the same in them as in the records.
 import assert from 'node:assert/strict';
-import { hash } from 'node:crypto';
 import { mkdtempDisposableSync, readFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { test } from 'node:test';
@@ -10,10 +9,11 @@ import { idFilterOf } from '../../src/search/filter/filter-id.ts';
 import { both, UNSURE } from '../../src/search/filter/match-mask.ts';
 import { queryOf } from '../../src/search/filter/query.ts';
 import { Summary } from '../../src/search/summaries/summary.ts';
-import { RELEASES, release } from '../support/releases.ts';
+import { lastRelease } from '../support/releases.ts';
 import { indexed } from '../support/search-block.ts';
 import { loggerOf } from '../support/search-engine.ts';
 import { ModelTopic } from '../support/search-model.ts';
+import { blocksBy, inputsOf, opened } from './recorded-index.ts';
 
 const linesOf = (path) =>
   readFileSync(new URL(path, import.meta.url), 'utf8')
@@ -22,19 +22,13 @@ const linesOf = (path) =>
 const lines = linesOf('queries/lines.txt');
 const queries = linesOf('queries/matches.txt').flatMap((row) => /^(\S.*) → (?!refused)/.exec(row)?.[1] ?? []);
 
-const last = await release(RELEASES.at(-1));
-const withoutAnchors = await release('d237e23e');
-const writerOf = async (version) => ({
-  ...(await version.import('search/indexer/block-writer.ts')),
-  ...(await version.import('search/records/records.ts')),
-  ...(await version.import('search/blocks/block.ts')),
-});
-const writtenBy = await writerOf(last);
-const blockOf = (texts) =>
-  indexed(
-    texts.map((text) => ({ value: Buffer.from(text) })),
-    { writtenBy },
-  );
+const last = await lastRelease();
+const writtenBy = {
+  ...(await last.import('search/indexer/block-writer.ts')),
+  ...(await last.import('search/records/records.ts')),
+  ...(await last.import('search/blocks/block.ts')),
+};
+const blockOf = (texts) => indexed(inputsOf(texts), { writtenBy });
 
 test('the index of the last release contradicts no query and no value of a source', async () => {
   using one = await blockOf(lines);
@@ -53,31 +47,24 @@ test("its summary answers for a name unless a line's own field counts", async ()
 });
 
 test('an id within a digest is found, whichever version has written a block or joined it', async () => {
-  const digests = Array.from({ length: 60 }, (_, n) => hash('sha256', String(n)));
-  const inputs = digests.map((digest) => ({ value: Buffer.from(`${'pulled '.repeat(30)}${digest}`) }));
-  const id = digests[5].slice(9, 41);
+  // 0.7.0 wrote no anchors, and dropped those of the blocks that it joined.
+  const withoutAnchors = blocksBy('0.7.0', 'digests');
+  const [{ lines: pulls }] = withoutAnchors;
+  const id = pulls[5].slice(-55, -23);
   const query = {
     matches: ({ line }) => line.includes(id),
     prefilter: true,
     filterBlock: (filter) => both(idFilterOf(id)(filter), UNSURE),
   };
-  const cases = [writtenBy, await writerOf(withoutAnchors)].flatMap((older) => [
-    { writtenBy: older },
-    { joinedBy: older },
-  ]);
-  for (const versions of cases) {
-    using one = await indexed(inputs, { ...versions, joinedRows: 20, partBytes: 500, budgetBytesMin: 1 });
+  for (const versions of [{ writtenBy }, { joinedBy: writtenBy }]) {
+    const sizes = { joinedRows: 20, partBytes: 500, budgetBytesMin: 1 };
+    using one = await indexed(inputsOf(pulls), { ...versions, ...sizes });
     assert.ok(one.check(query) > 0);
   }
-});
-
-test("after a rollback, 0.7.0 finds an id within a digest in today's block", async () => {
-  const { OpenBlock, readBlock } = await withoutAnchors.import('search/blocks/block.ts');
-  const { idFilterOf: formerFilterOf } = await withoutAnchors.import('search/filter/filter-id.ts');
-  const digest = hash('sha256', 'image');
-  using one = await indexed([{ value: Buffer.from(`pulled ${digest}`) }]);
-  using block = new OpenBlock(readBlock(one.block.head.path));
-  assert.deepEqual([...formerFilterOf(digest.slice(9, 41))(block)], [UNSURE]);
+  for (const recorded of withoutAnchors) {
+    using one = await opened(recorded);
+    assert.ok(one.check(query) > 0);
+  }
 });
 
 for (const place of ['on the volume', 'in the bucket'])

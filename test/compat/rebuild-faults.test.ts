@@ -11,15 +11,23 @@ import { PartitionIndex } from '../../src/search/blocks/partition-index.ts';
 import { isOutdated, PARSER_REVISION } from '../../src/search/blocks/revision.ts';
 import { SearchedIndex } from '../../src/search/blocks/searched-index.ts';
 import { givingWay } from '../../src/search/indexer/rebuilder.ts';
-import { archived, blockFilesOf, clockOf, MINUTE_MS, memberOf, ROWS, topicOf } from './rebuild/members.ts';
+import {
+  archived,
+  blockFilesOf,
+  clockOf,
+  LAST,
+  MINUTE_MS,
+  memberOf,
+  ROWS,
+  topicOf,
+} from './rebuild/members.ts';
 
-const LAST = '0.10.0';
+const WRITER = '0.10.0';
 
 /** All its blocks are outdated. With `isUploaded`, the bucket has them too. */
 async function upgraded(topic, { isUploaded = false } = {}) {
   const logger = memberOf(topic);
-  await logger.start(LAST);
-  if (isUploaded) await logger.lead();
+  logger.inherit(WRITER, isUploaded ? 'uploaded' : 'indexed');
   await logger.start();
   assert.ok(blocksOf(logger).length > 2);
   return logger;
@@ -236,7 +244,7 @@ test('beside other work, a rebuild pauses four times as long as it has worked, a
 // In the bucket
 
 test('neither a follower nor a strained leader rebuilds an object', async () => {
-  using logger = await archived(topicOf(), LAST);
+  using logger = archived(topicOf(), WRITER);
   await logger.start();
   await logger.follow();
   await logger.lead({ isStrained: true });
@@ -302,7 +310,7 @@ test('no object is rebuilt with records that are in no backup', async (t) => {
 test('a pass over the objects ends after five seconds, so that erasures and uploads go on', async (t) => {
   const pass = clockOf(t);
   const topic = topicOf();
-  using leader = await archived(topic, LAST);
+  using leader = archived(topic, WRITER);
   await leader.start();
   onRead(t, topic, () => pass(6000));
   await leader.lead();
@@ -313,8 +321,7 @@ test('a pass rebuilds at most a hundred objects', async (t) => {
   clockOf(t);
   using leader = memberOf(topicOf());
   Object.assign(leader.sizes, { blockBytes: 1 });
-  await leader.start(LAST);
-  await leader.lead();
+  leader.inherit(WRITER, 'scattered');
   await leader.start();
   await leader.lead();
   assert.equal(currentKeysOf(leader).length, 100);
@@ -322,7 +329,7 @@ test('a pass rebuilds at most a hundred objects', async (t) => {
 
 test('a failed upload is tried again after ten seconds', async (t) => {
   const pass = clockOf(t);
-  using leader = await archived(topicOf(), LAST);
+  using leader = archived(topicOf(), WRITER);
   await leader.start();
   const { mock } = t.mock.method(leader.archive, 'writeArchive', damaged);
   await leader.lead();
@@ -338,7 +345,7 @@ test('a failed upload is tried again after ten seconds', async (t) => {
 test('an object that is rebuilt in part stays until its other records have a block', async (t) => {
   const pass = clockOf(t);
   const topic = topicOf();
-  using leader = await archived(topic, LAST);
+  using leader = archived(topic, WRITER);
   const old = [...leader.archive.objects.keys()];
   leader.sizes.blockBytes /= 4;
   await leader.start();
@@ -356,7 +363,7 @@ test('an object that is rebuilt in part stays until its other records have a blo
 
 test('replaced objects are deleted at once if the archive is nearly full', async (t) => {
   clockOf(t);
-  using leader = await archived(topicOf(), LAST);
+  using leader = archived(topicOf(), WRITER);
   leader.sizes.archivedBlocks = 100;
   await leader.start();
   await leader.lead();
@@ -366,7 +373,7 @@ test('replaced objects are deleted at once if the archive is nearly full', async
 });
 
 test('nothing is rebuilt from a listing that was cut', async (t) => {
-  using leader = await archived(topicOf(), LAST);
+  using leader = archived(topicOf(), WRITER);
   await leader.start();
   const { listArchive } = leader.archive;
   t.mock.method(leader.archive, 'listArchive', async () =>
@@ -376,13 +383,13 @@ test('nothing is rebuilt from a listing that was cut', async (t) => {
   assert.deepEqual(currentKeysOf(leader), []);
 });
 
-test(`objects with other offsets than those of ${LAST} are written for good once the old ones are deleted`, async (t) => {
+test(`objects with other offsets than those of ${WRITER} are written for good once the old ones are deleted`, async (t) => {
   const pass = clockOf(t);
-  using leader = await archived(topicOf(), LAST);
+  using leader = archived(topicOf(), WRITER);
   leader.sizes.blockBytes *= 0.7;
-  const turnOf = async (name) => {
-    await leader.start(name);
-    for (const waitMs of name ? [0] : [0, 0, 16 * MINUTE_MS]) {
+  const turnOf = async (version) => {
+    await leader.start(version);
+    for (const waitMs of version ? [0] : [0, 0, 16 * MINUTE_MS]) {
       pass(waitMs);
       await leader.lead();
     }
@@ -390,9 +397,9 @@ test(`objects with other offsets than those of ${LAST} are written for good once
   };
   await leader.start();
   await leader.lead();
-  for (const name of [LAST, undefined]) await turnOf(name);
+  for (const version of [LAST, undefined]) await turnOf(version);
   const { mock } = t.mock.method(leader.archive, 'writeArchive');
-  for (const name of [LAST, undefined, LAST, undefined]) await turnOf(name);
+  for (const version of [LAST, undefined, LAST, undefined]) await turnOf(version);
   assert.equal(mock.callCount(), 0);
   assert.equal(await leader.outdated(), 0);
 });

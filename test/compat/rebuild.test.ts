@@ -1,5 +1,5 @@
-// Blocks that a release has written are rebuilt after an upgrade, on the volume and in the bucket. Each version finds what its own parser
-// gives at every step, and none rebuilds the blocks of a later one.
+// Outdated blocks are rebuilt after an upgrade, on the volume and in the bucket. Searches are exact at every step, and after a rollback
+// the last release keeps the rebuilt blocks.
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
@@ -13,20 +13,18 @@ import {
   COUNT,
   clockOf,
   filesOf,
+  LAST,
   MINUTE_MS,
   memberOf,
   ROWS,
   topicOf,
-  versions,
 } from './rebuild/members.ts';
+import { RECORDED } from './recorded-index.ts';
 
-/** The queries for which a version reads the records of a rebuilt block. 0.10.0 finds none of its corrected fields there. */
-const readingIn = (name) => (name === '0.10.0' ? ['city:=oslo'] : []);
-
-for (const name of Object.keys(versions))
+for (const name of Object.keys(RECORDED))
   test(`the blocks of ${name} on the volume are rebuilt once, also through a rollback`, async () => {
     using logger = memberOf(topicOf());
-    await logger.start(name);
+    logger.inherit(name);
     await logger.start();
     assert.equal(await logger.outdated(), blockFilesOf(logger).length);
     for (const query of await logger.check()) assert.ok(AFFECTED.includes(query), query);
@@ -34,10 +32,10 @@ for (const name of Object.keys(versions))
     assert.equal(await logger.outdated(), 0);
     assert.deepEqual(await logger.check(), []);
     const rebuilt = filesOf(logger);
-    for (const next of [name, undefined]) {
+    for (const next of [LAST, undefined]) {
       await logger.start(next);
       await logger.engine.rebuilder?.update(logger.updateOf());
-      assert.deepEqual(await logger.check(), readingIn(next));
+      assert.deepEqual(await logger.check(), []);
     }
     assert.equal(await logger.outdated(), 0);
     assert.deepEqual(filesOf(logger), rebuilt);
@@ -46,7 +44,7 @@ for (const name of Object.keys(versions))
 test('the newest block comes first, and a restart continues with the rest', async (t) => {
   const topic = topicOf();
   using logger = memberOf(topic);
-  await logger.start('0.8.0');
+  logger.inherit('0.8.0');
   await logger.start();
   const { read } = topic;
   const { mock } = t.mock.method(topic, 'read', async (id, index, offset, maxBytes) => {
@@ -70,7 +68,7 @@ for (const [kind, output] of Object.entries({ counts: COUNT, rows: rows(ROWS) })
   test(`a search for ${kind} stays exact if its blocks are rebuilt while it reads records`, async (t) => {
     const topic = topicOf();
     using logger = memberOf(topic);
-    await logger.start('0.9.0');
+    logger.inherit('0.9.0');
     await logger.start();
     const { read } = topic;
     const { mock } = t.mock.method(topic, 'read');
@@ -89,7 +87,7 @@ for (const [kind, output] of Object.entries({ counts: COUNT, rows: rows(ROWS) })
 test('the histogram of levels is exact while the bucket with the records of outdated blocks is down', async (t) => {
   const topic = topicOf();
   using logger = memberOf(topic);
-  await logger.start('0.9.0');
+  logger.inherit('0.9.0');
   topic.partition(0).bucketBelow = ROWS;
   await logger.start();
   t.mock.method(topic, 'read', () => Promise.reject(new LoggerError('bucket-unavailable')));
@@ -107,8 +105,7 @@ for (const [name, change] of Object.entries({
     const pass = clockOf(t);
     const topic = topicOf();
     using leader = memberOf(topic);
-    await leader.start('0.9.0');
-    await leader.lead();
+    leader.inherit('0.9.0', 'uploaded');
     change(topic.partition(0));
     await leader.start();
     await leader.rebuild();
@@ -124,7 +121,7 @@ for (const [name, change] of Object.entries({
 
 test('a restored log rebuilds the objects of its origin in its own folder', async (t) => {
   const pass = clockOf(t);
-  using leader = await archived(topicOf());
+  using leader = archived(topicOf());
   const { objects, origins, place } = leader.archive;
   const former = [...objects.keys()];
   origins.push({ folder: place.folder, untilMs: place.untilMs });
@@ -145,7 +142,7 @@ test('a restored log rebuilds the objects of its origin in its own folder', asyn
 test('on a full volume the blocks stay, and are rebuilt once there is room', async (t) => {
   const pass = clockOf(t);
   using logger = memberOf(topicOf());
-  await logger.start('0.8.0');
+  logger.inherit('0.8.0');
   await logger.start();
   const before = filesOf(logger);
   const { mock } = t.mock.method(fs, 'writeFileSync', () => {
@@ -170,7 +167,7 @@ test('on a full volume the blocks stay, and are rebuilt once there is room', asy
 test('an erasure during a rebuild leaves no block of the erased records', async (t) => {
   const topic = topicOf();
   using logger = memberOf(topic);
-  await logger.start('0.8.0');
+  logger.inherit('0.8.0');
   await logger.start();
   const { read } = topic;
   t.mock.method(topic, 'read', async (...place) => {
@@ -184,7 +181,7 @@ test('an erasure during a rebuild leaves no block of the erased records', async 
 test("the leader rebuilds the bucket's objects, and deletes the old ones after the others' next listing", async (t) => {
   const pass = clockOf(t);
   const topic = topicOf();
-  using leader = await archived(topic);
+  using leader = archived(topic);
   using follower = memberOf(topic, leader.archive);
   const old = [...leader.archive.objects.keys()];
   for (const member of [leader, follower]) await member.start();
@@ -206,18 +203,18 @@ test("the leader rebuilds the bucket's objects, and deletes the old ones after t
   assert.deepEqual(await leader.check(), []);
 });
 
-for (const name of Object.keys(versions))
-  test(`leaders of ${name} and of this version take turns, and write each object once`, async (t) => {
+for (const name of Object.keys(RECORDED))
+  test(`leaders of the last release and of this version take turns, and rebuild each object of ${name} once`, async (t) => {
     clockOf(t);
     const topic = topicOf();
-    using leader = await archived(topic, name);
+    using leader = archived(topic, name);
     await leader.start();
     await leader.lead();
     const { mock } = t.mock.method(leader.archive, 'writeArchive');
-    for (const next of [name, undefined, name, undefined]) {
+    for (const next of [LAST, undefined, LAST, undefined]) {
       await leader.start(next);
       await leader.lead();
-      assert.deepEqual(await leader.check(), readingIn(next));
+      assert.deepEqual(await leader.check(), []);
     }
     assert.deepEqual(
       mock.calls.filter(({ arguments: [, , bytes] }) => bytes !== null),
@@ -230,8 +227,7 @@ test('a rebuilt block on the volume is uploaded without another read of its reco
   clockOf(t);
   const topic = topicOf();
   using leader = memberOf(topic);
-  await leader.start('0.8.0');
-  await leader.lead();
+  leader.inherit('0.8.0', 'uploaded');
   topic.partition(0).bucketBelow = ROWS;
   await leader.start();
   await leader.rebuild();
@@ -243,7 +239,7 @@ test('a rebuilt block on the volume is uploaded without another read of its reco
 });
 
 test('an erasure deletes outdated objects before they are rebuilt', async () => {
-  using leader = await archived(topicOf());
+  using leader = archived(topicOf());
   await leader.start();
   await leader.upload({ partitions: [], erasure: 1 });
   assert.equal(leader.engine.archiver.erasure, 1);
@@ -251,7 +247,7 @@ test('an erasure deletes outdated objects before they are rebuilt', async () => 
 });
 
 test('an erasure deletes replaced objects at once', async () => {
-  using leader = await archived(topicOf());
+  using leader = archived(topicOf());
   await leader.start();
   await leader.lead();
   await leader.lead();
@@ -263,7 +259,7 @@ test('an erasure deletes replaced objects at once', async () => {
 test('an object whose records cannot be read holds up no other', async (t) => {
   const pass = clockOf(t);
   const topic = topicOf();
-  using leader = await archived(topic);
+  using leader = archived(topic);
   await leader.start();
   const { read } = topic;
   const { mock } = t.mock.method(topic, 'read', async (id, index, offset, maxBytes) => {

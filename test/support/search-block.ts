@@ -20,6 +20,7 @@ import { START_MS } from './search-model.ts';
 /**
  * `inputs` are those of `encodeBatch`, or a batch. With `joinedRows`, the records get small blocks of that size, which one block then takes
  * in as far as it can. `writtenBy` has the classes of the version that writes the blocks, and `joinedBy` those of the one that takes them in.
+ * `stored` is the file of a block that was written earlier for these records. With `hasRoom`, a later block may take this one in.
  */
 export async function indexed(
   inputs,
@@ -28,6 +29,8 @@ export async function indexed(
     writtenBy = { BlockWriter, Records },
     joinedBy = writtenBy,
     reading = USUAL_READING,
+    stored = null,
+    hasRoom = false,
     ...sizes
   } = {},
 ) {
@@ -39,7 +42,8 @@ export async function indexed(
     [writtenBy, joinedBy].map((by) => by.Records.of(batch, readHeader(batch, 0), reading)),
   );
   const directory = mkdtempSync(`${tmpdir()}/dlog-block-`);
-  const writerAt = (from, by = writtenBy) => new by.BlockWriter(from, { ...SIZES, ...sizes }, records.count);
+  const end = hasRoom ? undefined : records.count;
+  const writerAt = (from, by = writtenBy) => new by.BlockWriter(from, { ...SIZES, ...sizes }, end);
   const written = (writer, from, to, isFinal, reader = { OpenBlock, readBlock }) => {
     for (let recordIndex = from; recordIndex < to; recordIndex += 1)
       writer.add(writer instanceof writtenBy.BlockWriter ? toWrite : toJoin, recordIndex);
@@ -58,9 +62,13 @@ export async function indexed(
       });
       if (!atOnce(writer.addBlock(small))) return null;
     }
-    return written(writer, from, records.count, 1);
+    return written(writer, from, records.count, hasRoom ? 0 : 1);
   };
-  const block = joined() ?? written(writerAt(0), 0, records.count, 1);
+  if (stored !== null) writeFileSync(`${directory}/block`, stored);
+  const block =
+    stored === null
+      ? (joined() ?? written(writerAt(0), 0, records.count, 1))
+      : new OpenBlock(readBlock(`${directory}/block`));
   const entries = Array.from({ length: records.count }, (_, recordIndex) => records.entryAt(recordIndex));
   assert.deepEqual(
     block.timedParts.flatMap((part) => [...part.timesMs()]),

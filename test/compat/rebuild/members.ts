@@ -1,12 +1,15 @@
-// Loggers that can change their version, for the tests of the index rebuild. Each is the search engine of a release or of today's code.
+// Loggers that can change their version, for the tests of the index rebuild. Each is the search engine of the last release or of today's
+// code, and can begin with the recorded index of an earlier release.
 import assert from 'node:assert/strict';
 import { globSync, mkdtempDisposableSync, readFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { stateOf } from '../../../src/search/index.ts';
-import { release } from '../../support/releases.ts';
+import { lastRelease } from '../../support/releases.ts';
 import { loggerOf } from '../../support/search-engine.ts';
 import { ModelTopic, START_MS } from '../../support/search-model.ts';
+import { RECORDED, writeFiles } from '../recorded-index.ts';
 
+// The recorded indexes belong to the topic and the sizes that follow, so these must not change.
 export const ROWS = 120;
 const SIZES = { blockBytes: 1000, tailBytes: 1, partBytes: 200 };
 const LINES = [
@@ -23,22 +26,14 @@ const UNAFFECTED = ['', 'paid', 'service:cart', 'level:>=error', 'error'];
 export const COUNT = { kind: 'counts', by: { field: 'level', limit: 9 }, buckets: 1, span: [] };
 export const MINUTE_MS = 60_000;
 
-export const versions = {};
-for (const [name, commit] of Object.entries({
-  '0.6.0': '5fe409c4',
-  '0.8.0': '42ef1807',
-  '0.9.0': 'ad96d2f7',
-  '0.10.0': 'ba114533',
-})) {
-  const released = await release(commit);
-  versions[name] = {};
-  for (const path of ['thread/engine', 'filter/query', 'fields/parse'])
-    Object.assign(versions[name], await released.import(`search/${path}.ts`));
-}
+/** For `start`. */
+export const LAST = {};
+for (const path of ['thread/engine', 'filter/query', 'fields/parse'])
+  Object.assign(LAST, await (await lastRelease()).import(`search/${path}.ts`));
 
-export function topicOf(rows = ROWS) {
+export function topicOf() {
   const topic = new ModelTopic(1);
-  for (let row = 0; row < rows; row += 10) {
+  for (let row = 0; row < ROWS; row += 10) {
     const records = Array.from({ length: 10 }, (_, at) => ({
       key: `k${(row + at) % 50}`,
       value: LINES[(row + at) % LINES.length],
@@ -61,8 +56,18 @@ export function memberOf(topic, shared = undefined) {
     /** A change applies at the next start. */
     sizes: options.sizes,
     files: () => globSync(`${folder.path}/*/*/*`).sort(),
-    async start(name = undefined) {
-      version = versions[name];
+    /**
+     * Takes over what a release has left. Its blocks are on the volume (`indexed`), in the bucket (`archived`), or in both (`uploaded`).
+     * `scattered` is like `uploaded`, with a block for each record.
+     */
+    inherit(writer: string, state = 'indexed') {
+      const { files, objects } = RECORDED[writer].members[state];
+      writeFiles(files, folder.path);
+      for (const [key, base64] of Object.entries(objects))
+        archive.objects.set(key, Buffer.from(base64, 'base64'));
+    },
+    async start(next = undefined) {
+      version = next;
       logger.restart();
       const read = (...wanted) => topic.read(...wanted);
       if (version)
@@ -105,11 +110,10 @@ export function clockOf(t) {
 }
 
 /** The leader of a release has moved all records to the bucket, and has lost its volume. */
-export async function archived(topic, name = '0.8.0') {
+export function archived(topic, writer = '0.8.0') {
   const leader = memberOf(topic);
   topic.partition(0).bucketBelow = topic.partition(0).offsets.commit;
-  await leader.start(name);
-  await leader.lead();
+  leader.inherit(writer, 'archived');
   assert.ok(leader.archive.objects.size > 2);
   return leader;
 }
