@@ -6,21 +6,15 @@ import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
 import { basename, dirname, join, relative } from 'node:path';
 import { brotliCompressSync, brotliDecompressSync, constants } from 'node:zlib';
 import { GetObjectCommand } from '@aws-sdk/client-s3';
-import type { ReleaseName } from '../support/releases.ts';
 import { BUCKET, type S3Server } from '../support/s3-server.ts';
+import { withFieldsOf } from './kept.ts';
 
-/** The release that wrote each format first. */
-export const FORMATS: Readonly<Record<number, ReleaseName>> = {
-  1: 'f669eaa',
-  2: 'f2165e4',
-  3: '052873f1',
-  4: '052873f1',
-  5: '052873f1',
-  6: '052873f1',
-  7: 'd274a71d',
-  8: '1925b556',
-  9: '5fe409c4',
-};
+/**
+ * The archives with the story of write-data.ts, as far as their format goes. Each name begins with that format. A number alone stands for
+ * the first release with this format: 0.1a (1), 0.1b (2), 0.3.0 (3 to 6), 0.4.0 (7), 0.5.0 (8) and 0.6.0 (9).
+ */
+export const ARCHIVES = [...'123456789', '1-by-0.11.0', '2-by-0.11.0', '4-by-0.11.0', '9-by-0.11.0'];
+export const formatOf = (archive: string): number => Number.parseInt(archive, 10);
 /** The default topic is named after it. */
 export const CLUSTER = 'kept';
 /** Its name from format 3 on. */
@@ -37,28 +31,28 @@ export const LEAK = {
   erased: 'the password is swordfish',
   kept: 'the password was changed',
 };
-/** Each format has its own prefix, so that one server can hold all. */
-export const bucketUrlOf = (format: number): string =>
-  `s3://${BUCKET}/${CLUSTER}${format > BUCKET_FORMAT ? `-${format}` : ''}`;
+/** Each archive has its own prefix, so that one server can hold all. */
+export const bucketUrlOf = (archive: string): string =>
+  `s3://${BUCKET}/${CLUSTER}${archive === String(BUCKET_FORMAT) ? '' : `-${archive}`}`;
 const MiB = 1024 * 1024;
 const MAX_ARCHIVE_BYTES = 64 * MiB;
 
-/** The settings with which the directory of a format was last written. */
+/** The settings with which the directory of a format was last written, except for the URL of its bucket. */
 export const settingsOf = (format: number): Record<string, string> => ({
   DLOG_CLUSTER: CLUSTER,
   ...(format >= 3 && { DLOG_KAFKA_TOPIC: RENAMED }),
   ...(format >= 5 && { DLOG_RETENTION_BYTES: String(8 * MiB) }),
-  ...(format >= BUCKET_FORMAT && { DLOG_BUCKET_URL: bucketUrlOf(format), DLOG_BUCKET_BACKUP_MS: '300' }),
+  ...(format >= BUCKET_FORMAT && { DLOG_BUCKET_BACKUP_MS: '300' }),
   ...(format >= 7 && { DLOG_MERGE: 'true', DLOG_MERGE_AFTER_MS: '0' }),
 });
 
 /** Answers by path below /api/v1. Each is a list, because a read has one row for each record. */
 export type Contents = Record<string, { readonly status: number; readonly rows: readonly unknown[] }>;
 
-export async function contentsOf(api: string, paths: readonly string[]): Promise<Contents> {
+export async function contentsOf(api: string, paths: readonly string[], headers = {}): Promise<Contents> {
   const contents: Contents = {};
   for (const path of paths) {
-    const answer = await fetch(`${api}/api/v1${path}`);
+    const answer = await fetch(`${api}/api/v1${path}`, { headers });
     const lines = (await answer.text()).split('\n').filter((line) => line !== '');
     // What a search reads depends on its index.
     const rowOf = (line: string) =>
@@ -66,6 +60,17 @@ export async function contentsOf(api: string, paths: readonly string[]): Promise
     contents[path] = { status: answer.status, rows: answer.ok ? lines.map(rowOf) : [] };
   }
   return contents;
+}
+
+/** Asserts that a logger serves these contents, to which it may add fields. */
+export async function assertContents(api: string, written: Contents, headers = {}): Promise<void> {
+  const served = await contentsOf(api, Object.keys(written), headers);
+  // Row by row, since the difference of whole topics takes minutes to print.
+  for (const [path, { status, rows }] of Object.entries(written)) {
+    assert.deepEqual([path, served[path].status, served[path].rows.length], [path, status, rows.length]);
+    for (const [at, row] of rows.entries())
+      assert.deepEqual([path, withFieldsOf(row, served[path].rows[at])], [path, row]);
+  }
 }
 
 /** Appends as a producer, in its epoch 1. Resolves with the offset. */
@@ -109,10 +114,18 @@ export const FIRST_BATCH = {
   records: ['first', { key: 'k', value: 'ünï' }, { base64: '/wA=' }, ''],
 };
 
-const archiveOf = (format: number | string): URL =>
-  new URL(`./data/format-${format}.tar.br`, import.meta.url);
+/** The batch that a producer appends to the topic `orders` in each round, from format 2 on. */
+export const ORDER_BATCH = {
+  producer: 3,
+  recordsOf: (round: number) => [
+    { key: `order ${round}`, value: null },
+    { value: 'paid', headers: [{ key: 'unit', value: 'EUR' }] },
+  ],
+};
 
-export function pack(format: number | string, directory: string, names: readonly string[]): void {
+const pathOf = (archive: string): URL => new URL(`./data/format-${archive}.tar.br`, import.meta.url);
+
+export function pack(archive: string, directory: string, names: readonly string[]): void {
   const options = { maxBuffer: MAX_ARCHIVE_BYTES };
   const tar = execFileSync('tar', ['-cf', '-', '--numeric-owner', '-C', directory, ...names], options);
   // The highest quality takes minutes. The largest window finds the same records in log, bucket and contents.
@@ -120,11 +133,11 @@ export function pack(format: number | string, directory: string, names: readonly
     [constants.BROTLI_PARAM_QUALITY]: 9,
     [constants.BROTLI_PARAM_LGWIN]: constants.BROTLI_MAX_WINDOW_BITS,
   };
-  writeFileSync(archiveOf(format), brotliCompressSync(tar, { params }));
+  writeFileSync(pathOf(archive), brotliCompressSync(tar, { params }));
 }
 
-export function unpack(format: number | string, directory: string): void {
-  const input = brotliDecompressSync(readFileSync(archiveOf(format)));
+export function unpack(archive: string, directory: string): void {
+  const input = brotliDecompressSync(readFileSync(pathOf(archive)));
   execFileSync('tar', ['-xf', '-', '--no-same-owner', '-C', directory], { input });
 }
 

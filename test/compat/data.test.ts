@@ -1,39 +1,44 @@
-// Data keeps opening: today's logger starts on a data directory of each format, as the released code wrote it (write-data.ts).
+// Data keeps opening: today's logger starts on a data directory of each format, as a release wrote it (write-data.ts), and raises its
+// level. It must serve what that release served, also after a restart, and so must the last release after a rollback.
 import assert from 'node:assert/strict';
 import { globSync } from 'node:fs';
 import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import { before, describe, it, type TestContext, test } from 'node:test';
-import { INDEX_VERSION, TIMES_VERSION } from '../../src/search/blocks/block.ts';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { FORMAT_MAX } from '../../src/log/index.ts';
+import { INDEX_VERSION, readBlock, TIMES_VERSION } from '../../src/search/blocks/block.ts';
 import { runCli } from '../support/cli.ts';
 import { testConsul } from '../support/consul.ts';
 import { eventually } from '../support/eventually.ts';
 import { collectedRequest } from '../support/ingest.ts';
 import type { LoggerProcess } from '../support/logger-process.ts';
 import { Loggers } from '../support/loggers.ts';
+import { lastRelease } from '../support/releases.ts';
 import { S3Server } from '../support/s3-server.ts';
 import { filesOf, rowsOf, valuesIn } from '../support/table-rows.ts';
 import {
+  ARCHIVES,
   appendAs,
+  assertContents,
   BUCKET_FORMAT,
   bucketUrlOf,
   type Contents,
   collect,
-  contentsOf,
   exportOf,
   FIRST_BATCH,
-  FORMATS,
+  formatOf,
   LEAK,
   NAMESPACES_FORMAT,
+  ORDER_BATCH,
   PODS_FORMAT,
   settingsOf,
   unpack,
   upload,
 } from './contents.ts';
-import { withFieldsOf } from './kept.ts';
 
-/** 0.5.0 left out the headers that a compact line shares with the line before it. Later versions give them. */
+/** Stored data: 0.5.0 left out the headers that a compact line shares with the line before it. Later versions give them. */
 function withAllHeaders(rows: readonly unknown[]): unknown[] {
   const latest = new Map();
   return rows.map((row) => {
@@ -44,22 +49,29 @@ function withAllHeaders(rows: readonly unknown[]): unknown[] {
 }
 
 const HOUR_MS = 3_600_000;
+/** Far beyond the expiry of idle groups and producers. */
+const YEAR_MS = 365 * 24 * HOUR_MS;
+/** From this format on, the archives have work for the leader's background jobs, whose commands let idle groups expire. */
+const JOBS_FORMAT = 5;
+/** For the leader's background work, which runs once a second. */
+const SETTLE_MS = 2500;
 
-async function assertServes(t: TestContext, { api }: LoggerProcess, written: Contents): Promise<void> {
+async function assertContinues(t: TestContext, { api }: LoggerProcess, written: Contents): Promise<void> {
   const log = `${api}/api/v1/log`;
-
-  await t.test('has every record, topic, group and producer', async () => {
-    const served = await contentsOf(api, Object.keys(written));
-    // Row by row, since the difference of whole topics takes minutes to print.
-    for (const [path, { status, rows }] of Object.entries(written)) {
-      assert.deepEqual([path, served[path].status, served[path].rows.length], [path, status, rows.length]);
-      for (const [at, row] of withAllHeaders(rows).entries())
-        assert.deepEqual([path, withFieldsOf(row, served[path].rows[at])], [path, row]);
-    }
-  });
 
   await t.test('recognises a repeated batch', async () => {
     assert.equal(await appendAs(log, FIRST_BATCH.producer, 0, FIRST_BATCH.records), 0);
+    const { producer, recordsOf } = ORDER_BATCH;
+    for (const { lastSequence, lastOffset } of written[`/topics/orders/producers/${producer}`]?.rows ?? []) {
+      const sequence = lastSequence - 1;
+      const offset = await appendAs(
+        `${api}/api/v1/topics/orders/log`,
+        producer,
+        sequence,
+        recordsOf(sequence / 2),
+      );
+      assert.equal(offset, lastOffset - 1);
+    }
   });
 
   await t.test('continues after its last record', async () => {
@@ -69,8 +81,40 @@ async function assertServes(t: TestContext, { api }: LoggerProcess, written: Con
   });
 }
 
-/** A logger that has not started, and the archive of a format beside its data directory. */
-async function unpacked(t: TestContext, format: number, environment: Record<string, string>) {
+/** Leaves today's logger running. */
+async function assertOpens(t: TestContext, loggers: Loggers, written: Contents, settings): Promise<void> {
+  const [logger] = loggers.all;
+  async function restart(main?: string): Promise<void> {
+    if (logger.running) await logger.terminate();
+    logger.start(main, settings);
+    await loggers.inSync();
+  }
+
+  await t.test('has the same contents at the highest level', async () => {
+    await restart();
+    await eventually('the level has risen', async () => (await logger.status())?.format.level === FORMAT_MAX);
+    await sleep(SETTLE_MS);
+    await assertContents(logger.api, written);
+  });
+
+  await t.test('has them after a rollback', async () => {
+    await restart((await lastRelease()).logger);
+    await assertContents(logger.api, written);
+  });
+
+  await t.test('has them after a restart', async () => {
+    await restart();
+    await assertContents(logger.api, written);
+  });
+}
+
+/** A logger that has not started, and an archive beside its data directory. Its clock is `laterMs` after the first record. */
+async function unpacked(
+  t: TestContext,
+  archive: string,
+  environment: Record<string, string>,
+  laterMs: number,
+) {
   // Each test has the same cluster name, so each needs a Consul.
   const consulUrls = (await testConsul(t)).urls;
   const nodeArguments = ['--import', new URL('../support/wrong-clock.js', import.meta.url).href];
@@ -85,11 +129,11 @@ async function unpacked(t: TestContext, format: number, environment: Record<stri
   const loggers = await Loggers.make(t, options);
   const [logger] = loggers.all as [LoggerProcess];
   const directory = dirname(logger.dataDir);
-  unpack(format, directory);
+  unpack(archive, directory);
   const written: Contents = JSON.parse(await readFile(join(directory, 'contents.json'), 'utf8'));
-  // From format 5 on a leader writes commands of its own. A year after the data, these would let idle groups expire.
+  for (const one of Object.values(written)) one.rows = withAllHeaders(one.rows);
   const first = Object.values(written)[0]?.rows[0] as { timestamp: number };
-  if (format >= 5) await writeFile(join(clocks, logger.id), String(first.timestamp + HOUR_MS - Date.now()));
+  await writeFile(join(clocks, logger.id), String(first.timestamp + laterMs - Date.now()));
   return { loggers, logger, directory, written };
 }
 
@@ -115,17 +159,34 @@ function assertUsedBucketIndex({ dataDir }: LoggerProcess, directory: string): v
 // It warms up during the tests without a bucket. Those with one report its failure.
 S3Server.shared().catch(() => {});
 
-const formats = Object.keys(FORMATS).map(Number);
-
-for (const format of formats.filter((one) => one < BUCKET_FORMAT))
-  test(`a data directory of format ${format}`, async (t) => {
-    const { loggers, logger, written } = await unpacked(t, format, settingsOf(format));
+for (const archive of ARCHIVES.filter((one) => formatOf(one) < BUCKET_FORMAT))
+  test(`a data directory of format ${archive}`, async (t) => {
+    const { loggers, logger, written } = await unpacked(
+      t,
+      archive,
+      {},
+      formatOf(archive) < JOBS_FORMAT ? YEAR_MS : HOUR_MS,
+    );
     const files = await readdir(logger.dataDir, { recursive: true });
-    assert.ok(files.filter((file) => file.endsWith('.log')).length >= 3, `several segments among ${files}`);
-    logger.start();
-    await loggers.inSync();
-    await assertServes(t, logger, written);
-    if (format >= 3) assert.equal((await logger.status())?.format?.level, format, 'the level has not risen');
+    if ('/producers/2' in written)
+      assert.ok(files.filter((file) => file.endsWith('.log')).length >= 3, `several segments among ${files}`);
+    await assertOpens(t, loggers, written, settingsOf(formatOf(archive)));
+    await assertContinues(t, logger, written);
+  });
+
+test('the archive of 0.11.0 has index blocks of parser revision 3', async (t) => {
+  const { logger } = await unpacked(t, '9-by-0.11.0', {}, HOUR_MS);
+  const revisions = globSync(`${logger.dataDir}/search/**/*.block`).map((path) => readBlock(path).revision);
+  assert.deepEqual(new Set(revisions), new Set([3]));
+});
+
+// The raise itself must keep the groups, however long they have been idle. Without its jobs a logger opens no bucket, so no records are read.
+for (const archive of ARCHIVES.filter((one) => formatOf(one) >= JOBS_FORMAT))
+  test(`the tables of format ${archive} after a year, without background jobs`, async (t) => {
+    const NODE_OPTIONS = `--import ${import.meta.resolve('./without-jobs.js')}`;
+    const { loggers, written } = await unpacked(t, archive, { NODE_OPTIONS }, YEAR_MS);
+    const tables = Object.entries(written).filter(([path]) => !/\/log\?|^\/search/.test(path));
+    await assertOpens(t, loggers, Object.fromEntries(tables), settingsOf(formatOf(archive)));
   });
 
 describe('with its bucket', () => {
@@ -187,32 +248,33 @@ describe('with its bucket', () => {
     );
   }
 
-  for (const format of formats.filter((one) => one >= BUCKET_FORMAT)) {
-    it(`format ${format} opens as a data directory`, async (t) => {
-      const { loggers, logger, directory, written } = await unpacked(t, format, s3.environment);
-      logger.start(undefined, {
-        ...settingsOf(format),
-        DLOG_BUCKET_URL: await upload(s3, directory, bucketUrlOf(format), bucketUrlOf(format)),
-      });
-      await loggers.inSync();
-      await assertServes(t, logger, written);
-      const { format: now, warnings } = (await logger.status()) ?? {};
+  for (const archive of ARCHIVES.filter((one) => formatOf(one) >= BUCKET_FORMAT)) {
+    const format = formatOf(archive);
+    const writtenUrl = bucketUrlOf(archive);
+
+    it(`format ${archive} opens as a data directory`, async (t) => {
+      const { loggers, logger, directory, written } = await unpacked(t, archive, s3.environment, HOUR_MS);
+      await upload(s3, directory, writtenUrl, writtenUrl);
+      await assertOpens(t, loggers, written, { ...settingsOf(format), DLOG_BUCKET_URL: writtenUrl });
+      await assertContinues(t, logger, written);
+      const { warnings } = await logger.status();
       assert.deepEqual(
-        [now?.level, warnings?.filter(({ code }) => code.startsWith('bucket-'))],
-        [format, []],
+        warnings.filter(({ code }) => code.startsWith('bucket-')),
+        [],
       );
       if (format >= PODS_FORMAT)
-        await assertContinuesTable(logger, bucketUrlOf(format), join(directory, 'table'), written);
+        await assertContinuesTable(logger, writtenUrl, join(directory, 'table'), written);
       if (format >= NAMESPACES_FORMAT) await assertStaysErased(logger, join(directory, 'table'));
     });
 
-    it(`format ${format} is restored from a copy of its backup`, async (t) => {
-      const { loggers, logger, directory, written } = await unpacked(t, format, s3.environment);
+    it(`format ${archive} is restored from a copy of its backup`, async (t) => {
+      const { loggers, logger, directory, written } = await unpacked(t, archive, s3.environment, HOUR_MS);
       await logger.wipe();
-      const url = await upload(s3, directory, bucketUrlOf(format), s3.newUrl());
+      const url = await upload(s3, directory, writtenUrl, s3.newUrl());
       logger.start(undefined, { ...settingsOf(format), DLOG_BUCKET_URL: url, DLOG_RESTORE_FROM: url });
       await loggers.inSync();
-      await assertServes(t, logger, written);
+      await assertContents(logger.api, written);
+      await assertContinues(t, logger, written);
       if (format >= NAMESPACES_FORMAT) assertUsedBucketIndex(logger, directory);
       if (format >= PODS_FORMAT)
         await assertContinuesTable(logger, url, join(directory, 'table'), written, { isRestored: true });

@@ -1,36 +1,45 @@
-// Today's logger continues what a release has left (release-data/), and that release takes it back.
+// Today's logger continues what 0.7.0 to 0.10.0 have left (release-data/), and the last release takes it back.
 import assert from 'node:assert/strict';
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { PodStates } from '../../src/events/states.ts';
-import { PeerNotes } from '../../src/logger/agreements/peer-notes.ts';
-import { PlacementKeeper } from '../../src/logger/placement/keeper.ts';
 import { eventually } from '../support/eventually.ts';
 import { PodStory, storyRequestOf } from '../support/pod-story.ts';
-import { release } from '../support/releases.ts';
+import { lastRelease } from '../support/releases.ts';
 import { S3Server } from '../support/s3-server.ts';
 import { filesOf, rowsOf, valuesIn } from '../support/table-rows.ts';
 import { unpack, upload } from './contents.ts';
 import { withFieldsOf } from './kept.ts';
 import { installationOf } from './release-data/installation.ts';
 import { placementOf } from './release-data/placement.ts';
-import { TODAY } from './versions.ts';
 
 const MINUTE_MS = 60_000;
+const released = await lastRelease();
 
 test('the data of 0.7.0', async (t) => {
   const s3 = await S3Server.shared();
-  const { archive, bucketUrl, logger, directory, table, call, start, collect, valuesAt, exportTable } =
-    await installationOf(t, TODAY, s3, '0.7.0');
+  const {
+    assertOpens,
+    archive,
+    bucketUrl,
+    logger,
+    directory,
+    table,
+    call,
+    start,
+    collect,
+    valuesAt,
+    exportTable,
+  } = await installationOf(t, s3, '0.7.0');
   unpack(archive, directory);
-  const { endMs, lastRequest, searches } = JSON.parse(
+  const { endMs, served, lastRequest, searches } = JSON.parse(
     await readFile(join(directory, 'contents.json'), 'utf8'),
   );
   const marks = await readdir(join(table, '_erased'));
   assert.equal(marks.length, 1);
   await upload(s3, directory, bucketUrl, bucketUrl);
-  await start(endMs + MINUTE_MS);
+  await assertOpens(endMs + MINUTE_MS, served);
 
   async function assertCursorsContinue(): Promise<void> {
     assert.equal(
@@ -74,13 +83,7 @@ test('the data of 0.7.0', async (t) => {
     await assertTableIsKept();
   });
 
-  await t.test('its erasures have become harmless to the export of 0.6.0', async () => {
-    await assert.rejects(exportTable((await release('5fe409c4')).dlog), /offsets 2 to 2 .* left the bucket/);
-    await assertTableIsKept();
-  });
-
   await t.test('the upgrade can be rolled back', async () => {
-    const released = await release('d237e23e');
     await logger.terminate();
     await start(endMs + 10 * MINUTE_MS, released.logger);
     await assertCursorsContinue();
@@ -92,15 +95,14 @@ test('the data of 0.7.0', async (t) => {
 
 test('the data of 0.8.0', async (t) => {
   const s3 = await S3Server.shared();
-  const released = await release('42ef1807');
-  const { archive, bucketUrl, logger, directory, table, call, start, valuesAt, exportTable } =
-    await installationOf(t, TODAY, s3, '0.8.0');
+  const { assertOpens, archive, bucketUrl, logger, directory, table, call, start, valuesAt, exportTable } =
+    await installationOf(t, s3, '0.8.0');
   unpack(archive, directory);
-  const { endMs, searches, digests, troublePath, epochs, savedStates, stuckPod } = JSON.parse(
+  const { endMs, served, searches, digests, troublePath, epochs, savedStates, stuckPod } = JSON.parse(
     await readFile(join(directory, 'contents.json'), 'utf8'),
   );
   await upload(s3, directory, bucketUrl, bucketUrl);
-  await start(endMs + MINUTE_MS);
+  await assertOpens(endMs + MINUTE_MS, served);
 
   async function assertSearches(): Promise<void> {
     for (const { path, values } of searches) assert.deepEqual(await valuesAt(path), values, path);
@@ -169,22 +171,25 @@ test('the data of 0.8.0', async (t) => {
     );
   });
 
-  await t.test("the watcher continues from its saved states, and its watcher from today's", async () => {
-    let saved = savedStates;
-    for (const States of [PodStates, (await released.import('events/states.ts')).PodStates]) {
-      const states = new States();
-      states.restore(saved);
-      saved = states.saved;
-      states.notePod({ type: 'OLD', object: stuckPod }, endMs, false, 1);
-      states.endList(1, endMs);
-      const linesAfter = (minutes: number) =>
-        states
-          .takeDue(endMs + minutes * MINUTE_MS)
-          .map(({ namespace, pod, status }) => `${namespace}/${pod.name} ${status.state}`);
-      assert.deepEqual(linesAfter(1), ['shop/gone deleted', 'shop/crashed deleted']);
-      assert.deepEqual(linesAfter(30), ['shop/stuck unscheduled']);
-    }
-  });
+  await t.test(
+    "the watcher continues from its saved states, and the last release's from today's",
+    async () => {
+      let saved = savedStates;
+      for (const States of [PodStates, (await released.import('events/states.ts')).PodStates]) {
+        const states = new States();
+        states.restore(saved);
+        saved = states.saved;
+        states.notePod({ type: 'OLD', object: stuckPod }, endMs, false, 1);
+        states.endList(1, endMs);
+        const linesAfter = (minutes: number) =>
+          states
+            .takeDue(endMs + minutes * MINUTE_MS)
+            .map(({ namespace, pod, status }) => `${namespace}/${pod.name} ${status.state}`);
+        assert.deepEqual(linesAfter(1), ['shop/gone deleted', 'shop/crashed deleted']);
+        assert.deepEqual(linesAfter(30), ['shop/stuck unscheduled']);
+      }
+    },
+  );
 
   await t.test('the upgrade can be rolled back', async () => {
     await logger.terminate();
@@ -197,17 +202,17 @@ test('the data of 0.8.0', async (t) => {
 
 test('the data of 0.9.0', async (t) => {
   const s3 = await S3Server.shared();
-  const released = await release('ad96d2f7');
-  const { archive, bucketUrl, logger, directory, call, start, valuesAt } = await installationOf(
+  const { assertOpens, archive, bucketUrl, logger, directory, call, start, valuesAt } = await installationOf(
     t,
-    TODAY,
     s3,
     '0.9.0',
   );
   unpack(archive, directory);
-  const { endMs, searches, counts } = JSON.parse(await readFile(join(directory, 'contents.json'), 'utf8'));
+  const { endMs, served, searches, counts } = JSON.parse(
+    await readFile(join(directory, 'contents.json'), 'utf8'),
+  );
   await upload(s3, directory, bucketUrl, bucketUrl);
-  await start(endMs + MINUTE_MS);
+  await assertOpens(endMs + MINUTE_MS, served);
 
   async function assertSearches(): Promise<void> {
     for (const { path, values } of searches) assert.deepEqual(await valuesAt(path), values, path);
@@ -231,7 +236,7 @@ test('the data of 0.9.0', async (t) => {
 
   await t.test('its pods still count as once spread, and its evictions count towards the limit', async () => {
     await logger.terminate();
-    const look = await placementOf({ PeerNotes, PlacementKeeper }, logger.dataDir, endMs);
+    const look = await placementOf(logger.dataDir, endMs);
     // The stored history has two of the three evictions that are allowed.
     assert.deepEqual(await look('aac', 300), { evicted: ['logger-1'], critical: ['a'] });
   });
@@ -239,14 +244,14 @@ test('the data of 0.9.0', async (t) => {
 
 test('the data of 0.10.0', async (t) => {
   const s3 = await S3Server.shared();
-  const { archive, bucketUrl, logger, directory, call, start, collectRemote, valuesAt } =
-    await installationOf(t, TODAY, s3, '0.10.0');
+  const { assertOpens, archive, bucketUrl, logger, directory, call, start, collectRemote, valuesAt } =
+    await installationOf(t, s3, '0.10.0');
   unpack(archive, directory);
-  const { endMs, searches, counts, lastRequest } = JSON.parse(
+  const { endMs, served, searches, counts, lastRequest } = JSON.parse(
     await readFile(join(directory, 'contents.json'), 'utf8'),
   );
   await upload(s3, directory, bucketUrl, bucketUrl);
-  await start(endMs + MINUTE_MS);
+  await assertOpens(endMs + MINUTE_MS, served);
   const laterLines = () => valuesAt('search?topic=remote-pods.prod.*&q=cluster:prod+later');
 
   async function assertSearches(): Promise<void> {
@@ -274,7 +279,7 @@ test('the data of 0.10.0', async (t) => {
 
   await t.test('the upgrade can be rolled back', async () => {
     await logger.terminate();
-    await start(endMs + 10 * MINUTE_MS, (await release('ba114533')).logger);
+    await start(endMs + 10 * MINUTE_MS, released.logger);
     assert.deepEqual(await laterLines(), ['later']);
     await assertSearches();
   });

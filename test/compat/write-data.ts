@@ -1,11 +1,12 @@
-// `node test/compat/write-data.ts FORMAT`: lets the release of a format write a data directory, and stores it in data/ with
-// what that release serves of it. Run it once for each new format; the stored ones never change.
+// `node test/compat/write-data.ts`: lets the last release write a data directory, a bucket and a table, and stores them in data/ with
+// what that release serves of them. Run it once for each release, and add the names that it prints to ARCHIVES. Stored archives never change.
 import assert from 'node:assert/strict';
 import { existsSync, globSync } from 'node:fs';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { FORMAT_MAX } from '../../src/log/index.ts';
 import { runCli } from '../support/cli.ts';
 import { testConsul } from '../support/consul.ts';
 import { eventually } from '../support/eventually.ts';
@@ -15,7 +16,7 @@ import { KafkaClient } from '../support/kafka-client.ts';
 import type { LoggerProcess } from '../support/logger-process.ts';
 import { Loggers } from '../support/loggers.ts';
 import { podLogRequests } from '../support/pod-logs.ts';
-import { release } from '../support/releases.ts';
+import { lastRelease } from '../support/releases.ts';
 import { S3Server } from '../support/s3-server.ts';
 import {
   appendAs,
@@ -27,10 +28,8 @@ import {
   download,
   exportOf,
   FIRST_BATCH,
-  FORMATS,
   LEAK,
-  NAMESPACES_FORMAT,
-  PODS_FORMAT,
+  ORDER_BATCH,
   pack,
   RENAMED,
   settingsOf,
@@ -73,10 +72,7 @@ async function addFormat2(logger: LoggerProcess, round: number): Promise<void> {
   if (round === 0)
     for (const topic of ['orders', 'deleted', 'renewed', 'empty'])
       await call(`${root}/topics/${topic}`, 'PUT');
-  await appendAs(`${root}/topics/orders/log`, 3, 2 * round, [
-    { key: `order ${round}`, value: null },
-    { value: 'paid', headers: [{ key: 'unit', value: 'EUR' }] },
-  ]);
+  await appendAs(`${root}/topics/orders/log`, ORDER_BATCH.producer, 2 * round, ORDER_BATCH.recordsOf(round));
   await produce(logger, 'orders', gzipped(batchOf([`gzip ${round}`, null])));
   await call(`${root}/groups/billing/offsets/orders`, 'PUT', { offset: round });
   if (round === 0) {
@@ -98,8 +94,6 @@ function anonymous(batch: Buffer): Buffer {
 }
 
 const FORMAT_2_PATHS = [
-  '/topics',
-  '/groups',
   '/topics/orders/producers/3',
   '/topics/renewed/producers/4',
   ...['orders', 'deleted', 'renewed', 'empty'].map((topic) => `/topics/${topic}/${ALL}`),
@@ -152,9 +146,10 @@ async function addFormat5({ api }: LoggerProcess): Promise<void> {
 
 const FORMAT_5_PATHS = ['users', 'busy'].map((topic) => `/topics/${topic}/${ALL}`);
 
-async function restart(level: number): Promise<void> {
-  await logger.terminate();
-  logger.start(undefined, { ...settingsOf(level), ...s3?.environment });
+async function restart(format: number): Promise<void> {
+  if (logger.running) await logger.terminate();
+  const bucket = format >= BUCKET_FORMAT && { ...s3.environment, DLOG_BUCKET_URL: bucketUrl };
+  logger.start(undefined, { ...settingsOf(format), ...bucket });
   await loggers.inSync();
 }
 
@@ -200,15 +195,15 @@ const mergedBytes = async (api: string): Promise<number> =>
 
 async function dlog(...args: string[]): Promise<void> {
   const { code, errors } = await runCli(args, {
-    main: (await release(name)).dlog,
-    environment: s3?.environment,
+    main: last.dlog,
+    environment: s3.environment,
   });
   assert.equal(code, 0, errors);
 }
 
 async function exportTo(table: string): Promise<void> {
   await call(`${logger.api}/api/v1/backups`, 'POST');
-  await dlog(...exportOf(bucketUrlOf(format), table));
+  await dlog(...exportOf(bucketUrl, table));
 }
 
 /** The collector's lines, compact and merged, in topics that share a budget. The table gets the first half. */
@@ -254,7 +249,7 @@ async function addFormat9({ api }: LoggerProcess, table: string): Promise<void> 
   }
   await sleep(Math.max(0, UNTIL_MIDNIGHT_MS + SETTLE_MS - performance.now()));
   await eventually('the bucket has an index', async () =>
-    (await s3.keys(bucketUrlOf(format))).some((key) => key.includes('/index/')),
+    (await s3.keys(bucketUrl)).some((key) => key.includes('/index/')),
   );
   await print('shop', 'on the next day');
   await exportTo(table);
@@ -269,63 +264,65 @@ const FORMAT_9_PATHS = [
   '/search/values?topic=pods*&field=message&q=password',
 ];
 
-const format = Number(process.argv[2]);
-const name = FORMATS[format];
-if (name === undefined) throw new Error(`expected a format: ${Object.keys(FORMATS).join(', ')}`);
+/** Stops the logger, and stores an archive that is named after the log's format. */
+async function store(paths: readonly string[]): Promise<void> {
+  await sleep(SETTLE_MS);
+  const format = (await logger.status()).format.level;
+  const contents = await contentsOf(logger.api, [`/${ALL}`, '/producers/1', '/topics', '/groups', ...paths]);
+  await writeFile(join(directory, 'contents.json'), JSON.stringify(contents));
+  await logger.terminate();
+  await download(s3, bucketUrl, directory);
+  const folders = ['bucket', 'table'].filter((folder) => existsSync(join(directory, folder)));
+  pack(archiveOf(format), directory, [basename(logger.dataDir), 'contents.json', ...folders]);
+  console.log(archiveOf(format));
+}
+
+const last = await lastRelease();
+const { version } = JSON.parse(await readFile(join(last.directory, 'package.json'), 'utf8'));
+const archiveOf = (format: number): string => `${format}-by-${version}`;
+const bucketUrl = bucketUrlOf(archiveOf(FORMAT_MAX));
 
 await using ends = new AsyncDisposableStack();
 const owner = { after: (end: () => Promise<void>) => ends.defer(end), diagnostic: console.log };
 const clocks = await mkdtemp(join(tmpdir(), 'distributed-logger-clocks-'));
 ends.defer(() => rm(clocks, { recursive: true }));
 await writeFile(join(clocks, 'logger-0'), String(-AGE_MS));
-const s3 = format >= BUCKET_FORMAT ? await S3Server.start() : null;
-ends.defer(async () => s3?.close());
+const s3 = await S3Server.start();
+ends.defer(async () => s3.close());
 const loggers = await Loggers.start(owner, {
   consulUrls: (await testConsul(owner)).urls,
   count: 1,
   kafka: true,
-  main: (await release(name)).logger,
+  main: last.logger,
   nodeArguments: ['--import', new URL('../support/wrong-clock.js', import.meta.url).href],
   environment: { DLOG_CLUSTER: CLUSTER, DLOG_SEGMENT_SIZE_BYTES: String(MiB), TEST_CLOCKS: clocks },
 });
 const [logger] = loggers.all as [LoggerProcess];
 const firstSegment = join(logger.dataDir, 'log', `${'0'.repeat(20)}.log`);
+const directory = dirname(logger.dataDir);
+const table = join(directory, 'table');
 const log = `${logger.api}/api/v1/log`;
+
+// 0.11.0 raises the format only when a feature needs it, so its early stages have archives too. Of one format, the last stage stays.
 await appendAs(log, FIRST_BATCH.producer, 0, FIRST_BATCH.records);
+await store([]);
+await restart(1);
 for (let round = 0; round < ROUNDS; round++) {
-  // A second epoch.
+  // A further epoch.
   if (round === 3) await restart(1);
   await appendAs(log, 2, 2 * round, [`round ${round}`, String(round).repeat(FILLER_BYTES)]);
-  if (format >= 2) await addFormat2(logger, round);
+  await addFormat2(logger, round);
 }
 assert.ok(existsSync(firstSegment));
-if (format >= 3) await restart(3);
-if (format >= 4) await addFormat4(logger);
-if (format >= 5) {
-  await restart(format);
-  await addFormat5(logger);
-}
-if (format >= 7) await addFormat7(logger);
-const directory = dirname(logger.dataDir);
-if (format >= PODS_FORMAT) await addFormat8(logger, join(directory, 'table'));
-if (format >= NAMESPACES_FORMAT) await addFormat9(logger, join(directory, 'table'));
-if (format >= 6) await addFormat6(logger);
-await sleep(SETTLE_MS);
-if (format >= 3)
-  assert.equal(Number.parseInt(await readFile(join(logger.dataDir, 'format'), 'utf8'), 10), format);
-const paths = [
-  `/${ALL}`,
-  '/producers/1',
-  '/producers/2',
-  ...(format >= 2 ? FORMAT_2_PATHS : []),
-  ...(format >= 4 ? FORMAT_4_PATHS : []),
-  ...(format >= 5 ? FORMAT_5_PATHS : []),
-  ...(format >= 7 ? FORMAT_7_PATHS : []),
-  ...(format >= PODS_FORMAT ? FORMAT_8_PATHS : []),
-  ...(format >= NAMESPACES_FORMAT ? FORMAT_9_PATHS : []),
-];
-await writeFile(join(directory, 'contents.json'), JSON.stringify(await contentsOf(logger.api, paths)));
-await logger.terminate();
-if (s3) await download(s3, bucketUrlOf(format), directory);
-const folders = ['bucket', 'table'].filter((folder) => existsSync(join(directory, folder)));
-pack(format, directory, [basename(logger.dataDir), 'contents.json', ...folders]);
+const paths = ['/producers/2', ...FORMAT_2_PATHS];
+await store(paths);
+await restart(3);
+await addFormat4(logger);
+await store([...paths, ...FORMAT_4_PATHS]);
+await restart(FORMAT_MAX);
+await addFormat5(logger);
+await addFormat7(logger);
+await addFormat8(logger, table);
+await addFormat9(logger, table);
+await addFormat6(logger);
+await store([paths, FORMAT_4_PATHS, FORMAT_5_PATHS, FORMAT_7_PATHS, FORMAT_8_PATHS, FORMAT_9_PATHS].flat());

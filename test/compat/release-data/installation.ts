@@ -1,14 +1,13 @@
-// 0.7.0 to 0.10.0 have no format of their own, but store more in format 9. This is what the writers of their archives share with
-// release-data.test.ts.
+// The installation in which 0.7.0 to 0.10.0 wrote their archives. They have no format of their own, but store more in format 9.
 import assert from 'node:assert/strict';
 import { mkdir, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { runCli } from '../../support/cli.ts';
 import { testConsul } from '../../support/consul.ts';
 import { Loggers, type Owner } from '../../support/loggers.ts';
+import { lastRelease } from '../../support/releases.ts';
 import { BUCKET, type S3Server } from '../../support/s3-server.ts';
-import { CLUSTER } from '../contents.ts';
-import type { Version } from '../versions.ts';
+import { assertContents, CLUSTER, type Contents } from '../contents.ts';
 
 const TOKENS = {
   admin: 'the-token-of-the-admin',
@@ -17,12 +16,11 @@ const TOKENS = {
 };
 
 /** One logger that has not started, for the archive of the version `writer`. The team may read every topic but `pods.bank`. */
-export async function installationOf(owner: Owner, version: Version, s3: S3Server, writer: string) {
+export async function installationOf(owner: Owner, s3: S3Server, writer: string) {
   const bucketUrl = `s3://${BUCKET}/${CLUSTER}-${writer}`;
   const loggers = await Loggers.make(owner, {
     consulUrls: (await testConsul(owner)).urls,
     count: 1,
-    main: version.logger,
     access: { token: TOKENS.admin },
     nodeArguments: ['--import', new URL('../../support/wrong-clock.js', import.meta.url).href],
     environment: { ...s3.environment, DLOG_CLUSTER: CLUSTER, DLOG_BUCKET_URL: bucketUrl },
@@ -58,10 +56,32 @@ export async function installationOf(owner: Owner, version: Version, s3: S3Serve
     return (text.match(/.+/g) ?? []).map((row) => JSON.parse(row));
   }
 
-  async function dlog(args: readonly string[], main = version.dlog): Promise<void> {
+  async function dlog(args: readonly string[], main?: string): Promise<void> {
     const environment = { ...s3.environment, DLOG_TOKEN: TOKENS.admin, DLOG_URL: logger.api };
     const { code, errors } = await runCli(args, { main, environment });
     assert.equal(code, 0, errors);
+  }
+
+  async function start(nowMs: number, main?: string): Promise<void> {
+    await writeFile(join(clocks, logger.id), String(nowMs - Date.now()));
+    logger.start(main, { DLOG_API_TOKENS_DIR: tokens, DLOG_REMOTE_TOKENS_DIR: remote, TEST_CLOCKS: clocks });
+    await loggers.inSync();
+  }
+
+  /**
+   * Starts today's logger, the last release, and today's again. Each must have the records, topics, settings, producers and groups
+   * that the writer `served`, and recognise the last batch of its producer.
+   */
+  async function assertOpens(nowMs: number, served: Contents): Promise<void> {
+    const aheadMs = nowMs - Date.now();
+    const stamp = { 'producer-id': '9', 'producer-epoch': '1', 'producer-seq': '1' };
+    for (const main of [undefined, (await lastRelease()).logger, undefined]) {
+      if (logger.running) await logger.terminate();
+      await start(Date.now() + aheadMs, main);
+      const [{ offset }] = await call('POST topics/ledger/log?partition=1', ['booked 1', 'booked 2'], stamp);
+      assert.equal(offset, 1);
+      await assertContents(logger.api, served, { authorization: `Bearer ${TOKENS.admin}` });
+    }
   }
 
   return {
@@ -71,16 +91,8 @@ export async function installationOf(owner: Owner, version: Version, s3: S3Serve
     directory,
     table,
     call,
-    dlog,
-    async start(nowMs: number, main?: string) {
-      await writeFile(join(clocks, logger.id), String(nowMs - Date.now()));
-      logger.start(main, {
-        DLOG_API_TOKENS_DIR: tokens,
-        DLOG_REMOTE_TOKENS_DIR: remote,
-        TEST_CLOCKS: clocks,
-      });
-      await loggers.inSync();
-    },
+    start,
+    assertOpens,
     collect: (request: object) =>
       call('POST /v1/logs', request, { 'dlog-topic': 'pods.{namespace}', 'dlog-sender': 'node-1' }),
     collectRemote: (request: object) =>

@@ -1,9 +1,10 @@
-// Runs a version's placement keeper on the peers.json of a stopped logger, with a model of three nodes in place of Kubernetes.
-import { LOOK_EVERY_MS } from '../../../src/logger/placement/keeper.ts';
+// Runs the placement keeper on the peers.json of a stopped logger, with a model of three nodes in place of Kubernetes.
+import { PeerNotes } from '../../../src/logger/agreements/peer-notes.ts';
+import { LOOK_EVERY_MS, PlacementKeeper } from '../../../src/logger/placement/keeper.ts';
 import { clusterNodeOf } from '../../../src/logger/placement/nodes.ts';
 
 /** Resolves with a function that lets time pass. Each letter of its `loggerNodes` is the node of a logger. */
-export async function placementOf({ PeerNotes, PlacementKeeper }, dataDir: string, startMs: number) {
+export async function placementOf(dataDir: string, startMs: number) {
   const notes = await PeerNotes.load(dataDir, (error) => {
     throw error;
   });
