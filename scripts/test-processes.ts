@@ -12,8 +12,6 @@ const ALONE = [
   // These measure the memory of their process.
   'test/unit/api/request/body.test.ts',
   'test/unit/log/tables/producers.test.ts',
-  // Earlier releases parse some lines differently in a process that has compiled many regular expressions (src/lib/any-case.ts).
-  'test/compat/parser.test.ts',
   // With this, its folder would run long after all others have ended.
   'test/compat/degraded.test.ts',
 ];

@@ -10,36 +10,29 @@ import { currentLogs } from '../../src/export/saved-log.ts';
 import { FORMAT, FORMAT_MAX } from '../../src/log/index.ts';
 import { leaderIn, URL, valuesIn } from '../support/bucket-leader.ts';
 import { MemoryBucket } from '../support/memory-bucket.ts';
-import { RELEASES, release } from '../support/releases.ts';
+import { lastRelease } from '../support/releases.ts';
 
-/** A bucket with a backup of level 8, and a later one of this level. */
-async function savedAt(format) {
+/** A bucket with two backups of the highest level. */
+async function saved() {
   const bucket = new MemoryBucket();
   const leader = await leaderIn(bucket);
+  await leader.command({ format: FORMAT_MAX });
   leader.append('0');
-  await leader.command({ format: FORMAT.pods });
   await leader.save();
-  if (format > FORMAT.pods) await leader.command({ format });
   leader.append('1');
   return { bucket, backup: await leader.save() };
 }
 
-test('0.5.0 reads a backup of level 8 that is made today', async () => {
-  const { bucket, backup } = await savedAt(FORMAT.pods);
-  const old = await (await release('1925b556')).import('bucket/index.ts');
-  const found = await old.findBackup(bucket.stores, URL);
-  assert.equal((await old.seedOf(bucket.stores, found)).first, backup.offset);
+test('the last release reads a backup that is made today', async () => {
+  const { bucket, backup } = await saved();
+  const released = await (await lastRelease()).import('bucket/index.ts');
+  const found = await released.findBackup(bucket.stores, URL);
+  assert.partialDeepStrictEqual(found.backup, { version: 9, needs: '0.6.0' });
+  assert.equal((await released.seedOf(bucket.stores, found)).first, backup.offset);
 });
 
-test('0.6.0 reads a backup of level 9 that is made today', async () => {
-  const { bucket, backup } = await savedAt(FORMAT.namespaces);
-  const old = await (await release('5fe409c4')).import('bucket/index.ts');
-  const found = await old.findBackup(bucket.stores, URL);
-  assert.equal((await old.seedOf(bucket.stores, found)).first, backup.offset);
-});
-
-test("0.6.0 and today's code continue and sweep each other's backups of quiet partitions", async () => {
-  const released = await release('5fe409c4');
+test("the last release and today's code continue and sweep each other's backups of quiet partitions", async () => {
+  const released = await lastRelease();
   const [{ Saver }, { Reader }, old] = await Promise.all(
     ['saver', 'reader', 'sweep'].map((name) => released.import(`bucket/${name}.ts`)),
   );
@@ -66,26 +59,13 @@ test("0.6.0 and today's code continue and sweep each other's backups of quiet pa
   }
 });
 
-test('the releases before 0.6.0 refuse a backup of level 9 by its version', async () => {
-  const { bucket } = await savedAt(FORMAT.namespaces);
-  assert.partialDeepStrictEqual((await findBackup(bucket.stores, URL)).backup, {
-    version: 9,
-    needs: '0.6.0',
-  });
-  for (const name of RELEASES.slice(RELEASES.indexOf('052873f1'), RELEASES.indexOf('1925b556') + 1)) {
-    const old = await (await release(name)).import('bucket/index.ts');
-    const refusal = { code: 'bucket-unavailable', message: /has version 9, but this program reads only 1/ };
-    await assert.rejects(old.findBackup(bucket.stores, URL), refusal, name);
-  }
-});
-
 test('each level from 9 on names its release', () => {
   for (let level = FORMAT.namespaces; level <= FORMAT_MAX; level += 1)
     assert.match(versionAt(level).needs, /^\d+\.\d+\.\d+$/);
 });
 
 test('a backup of a later release is refused with that release, whatever else it holds', async () => {
-  const { bucket, backup } = await savedAt(FORMAT.pods);
+  const { bucket, backup } = await saved();
   const { stores } = bucket;
   const write = (key, needs) =>
     bucket.objects.set(

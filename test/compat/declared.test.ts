@@ -1,6 +1,6 @@
-// Programs keep working: whatever a release declares or accepts, today's code does too.
+// Programs keep working: whatever the last release declares or accepts, today's code does too.
 import { describe, it } from 'node:test';
-import { RELEASES, release } from '../support/releases.ts';
+import { lastRelease } from '../support/releases.ts';
 import { DECLARED, dlogLines, dlogOf, startLines, startOf } from './declared.ts';
 import { assertKept } from './kept.ts';
 import { TODAY } from './versions.ts';
@@ -14,21 +14,22 @@ const KNOWN: Record<keyof typeof DECLARED, string> = {
   chartParts: 'values.logger.logLevel=debug',
 };
 
-for (const name of RELEASES)
-  describe(`of ${name}, today's code keeps`, () => {
-    for (const [part, linesOf] of Object.entries(DECLARED))
-      it(part, async () => {
-        const known = KNOWN[part as keyof typeof DECLARED];
-        assertKept(name, known, await linesOf(await release(name)), await linesOf(TODAY));
-      });
+const last = await lastRelease();
 
-    for (const [program, known, linesOf, parserOf] of [
-      ['dlog', 'tail --from latest', dlogLines, dlogOf],
-      ['npm start', '--nodes 7', startLines, startOf],
-    ] as const)
-      it(`the command lines of ${program}`, async () => {
-        const lines = await linesOf(await release(name));
-        const texts = (list: readonly string[][]) => list.map((args) => args.join(' '));
-        assertKept(name, known, texts(lines), texts(lines.filter(await parserOf(TODAY))));
-      });
-  });
+describe("of the last release, today's code keeps", () => {
+  for (const [part, linesOf] of Object.entries(DECLARED))
+    it(part, async () => {
+      const known = KNOWN[part as keyof typeof DECLARED];
+      assertKept(part, known, await linesOf(last), await linesOf(TODAY));
+    });
+
+  for (const [program, known, linesOf, parserOf] of [
+    ['dlog', 'tail --from latest', dlogLines, dlogOf],
+    ['npm start', '--nodes 7', startLines, startOf],
+  ] as const)
+    it(`the command lines of ${program}`, async () => {
+      const lines = await linesOf(last);
+      const texts = (list: readonly string[][]) => list.map((args) => args.join(' '));
+      assertKept(`${program} lines`, known, texts(lines), texts(lines.filter(await parserOf(TODAY))));
+    });
+});

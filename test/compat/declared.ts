@@ -16,7 +16,7 @@ const VALUES = [
   ...['a:1', '[::1]:1', 'a:1,b:2', 'a=a:1,b=b:2', 'http://a:1', 'https://a/b/', 'http://a:1, http://b:2'],
   ...['now', '2026-01-31', '20260131', 20_736_000, '2026-01-31T24:00:00Z', 1_769_860_800],
 ].map(String);
-/** Tried only where it belongs: the first release takes it for a URL of Consul. */
+/** Tried only where it belongs. */
 const BUCKET = 's3://abc/d';
 
 function succeeds(attempt: () => unknown): boolean {
@@ -63,12 +63,12 @@ async function variables(version: Version): Promise<string[]> {
 }
 
 async function packageParts({ directory }: Version): Promise<string[]> {
-  const { scripts, bin, exports = {} } = await jsonIn(directory, 'package.json');
+  const { scripts, bin, exports } = await jsonIn(directory, 'package.json');
   const client = await import(pathToFileURL(join(directory, 'src/client/index.ts')).href);
   return [
     ...Object.keys(scripts).map((name) => `npm run ${name}`),
     ...Object.keys(bin).map((name) => `bin ${name}`),
-    ...Object.entries(exports['.'] ?? {}).map((entry) => `exports ${entry.join(' ')}`),
+    ...Object.entries(exports['.']).map((entry) => `exports ${entry.join(' ')}`),
     ...Object.entries(client as Record<string, { prototype?: object }>).flatMap(([name, { prototype }]) => [
       name,
       ...Reflect.ownKeys(prototype ?? {}).map((member) => `${name}.${String(member)}`),
@@ -127,45 +127,21 @@ const flagsOf = ({ options }: Command): string[] =>
 
 /** The flags of each command of dlog. Those of all commands are listed with `status`. */
 async function dlogFlags(version: Version): Promise<[command: string, flags: string[]][]> {
-  const defineCommands = await exported(version, 'defineCommands');
-  if (defineCommands !== undefined) {
-    const dlog = defineCommands();
-    const commandsOf = await exported(version, 'commandsOf');
-    const nameOf = await exported(version, 'nameOf', 'src/cli');
-    return commandsOf(dlog).map((command: Command) => [
-      nameOf(command),
-      [...flagsOf(command), ...(nameOf(command) === 'status' ? flagsOf(dlog) : [])],
-    ]);
-  }
-  const options: Record<string, { short?: string }> = await exported(version, 'OPTIONS');
-  const ownersOf = await exported(version, 'ownersOf');
-  return (await exported(version, 'COMMANDS')).map((command: string) => [
-    command,
-    Object.entries(options)
-      .filter(
-        ([name]) => ownersOf(name).includes(command) || (command === 'status' && ownersOf(name).length === 0),
-      )
-      .flatMap(([name, { short }]) => [`--${name}`, ...(short ? [`-${short}`] : [])]),
+  const dlog = (await exported(version, 'defineCommands'))();
+  const commandsOf = await exported(version, 'commandsOf');
+  const nameOf = await exported(version, 'nameOf', 'src/cli');
+  return commandsOf(dlog).map((command: Command) => [
+    nameOf(command),
+    [...flagsOf(command), ...(nameOf(command) === 'status' ? flagsOf(dlog) : [])],
   ]);
 }
 
 /** Says whether a version accepts a command line. */
 type Accepts = (args: readonly string[]) => boolean;
 
-/** Parsing is slow, and the releases have most of their command lines in common. */
-const verdicts = new Map<string, boolean>();
-
 export async function dlogOf(version: Version): Promise<Accepts> {
   const parse = await exported(version, 'parseArguments');
-  return (args) => {
-    const key = JSON.stringify([version.directory, args]);
-    if (!verdicts.has(key))
-      verdicts.set(
-        key,
-        succeeds(() => parse(args, {})),
-      );
-    return verdicts.get(key) === true;
-  };
+  return (args) => succeeds(() => parse(args, {}));
 }
 
 /** Command lines that the version accepts: each flag with each value that it takes, and before the command. */
@@ -196,8 +172,6 @@ const usesOf = (flag: string, accepts: Accepts): string[][] =>
     : [...VALUES, ...(flag === '--from' ? [BUCKET] : [])].map((value) => [flag, value]).filter(accepts);
 
 export async function startOf(version: Version): Promise<Accepts> {
-  const parseFlags = await exported(version, 'parseFlags');
-  if (parseFlags !== undefined) return (args) => parseFlags(args).kind === 'run';
   const defineFlags: () => Command = await exported(version, 'defineFlags');
   const quiet = { outputError: () => {} };
   return (args) =>
@@ -206,8 +180,7 @@ export async function startOf(version: Version): Promise<Accepts> {
 
 /** Command lines of `npm start` that the version accepts. */
 export async function startLines(version: Version): Promise<string[][]> {
-  const usage: string =
-    (await exported(version, 'defineFlags'))?.().helpInformation() ?? (await exported(version, 'USAGE'));
+  const usage: string = (await exported(version, 'defineFlags'))().helpInformation();
   const flags = (usage.match(/(?<=^ +)--[\w-]+/gm) ?? []).filter((flag) => flag !== '--help');
   const accepts = await startOf(version);
   return flags.flatMap((flag) => usesOf(flag, accepts));

@@ -1,4 +1,4 @@
-// No answer is worse than an earlier release's, also while things are not well. The clients and dlog of three versions ask over HTTP.
+// No answer is worse than the last release's, also while things are not well. The clients and dlog of both versions ask over HTTP.
 // In each state, a search must give the rows, flags and exit code that it gives while all is well, which are those of the last release.
 // A command whose result depends on the state must end as it does with the last release in that state. SEED gives other searches.
 import assert from 'node:assert/strict';
@@ -10,7 +10,7 @@ import { eventually } from '../support/eventually.ts';
 import { onVolumesOf } from '../support/full-volume.ts';
 import type { LoggerProcess } from '../support/logger-process.ts';
 import { Random } from '../support/random.ts';
-import { RELEASES, release } from '../support/releases.ts';
+import { lastRelease } from '../support/releases.ts';
 import { S3Server } from '../support/s3-server.ts';
 import { describeChange } from './answers.ts';
 import { blocksOf, installationOf, slowBucketOn } from './degraded/installation.ts';
@@ -32,8 +32,8 @@ const READING_COMMANDS = ['status', 'members', 'topics', 'history'];
 const COMMANDS = ['produce a', ...READING_COMMANDS];
 
 const consul = sharedConsul();
-const [earlier, last] = await Promise.all(RELEASES.slice(-2).map(release));
-const programs = [earlier, last, TODAY];
+const last = await lastRelease();
+const programs = [last, TODAY];
 const written = writtenQuestions(programs);
 const all = [...written, ...generatedQuestions(programs, new Random(Number(SEED)), GENERATED)];
 
@@ -117,13 +117,9 @@ test(`a single logger answers as well as ${last.name}, with SEED=${SEED}`, async
     await untilIndexed(logger, (lag) => lag > 0);
   });
 
-  await t.test('with half an index, this test finds the searches that 0.8.0 cuts short', async () => {
-    await withHalfAnIndex(await release('42ef1807'));
-    const ofOneDlog = written.filter(({ name }) => name.startsWith(`dlog of ${last.name}`));
-    const worse = worseIn(await repliesOf(logger, ofOneDlog), released, { lacksIndex: true }).join('\n');
-    assert.match(worse, /search --count.*\n.*\n +now: +not-in-time 69/);
-    assert.match(worse, /(level:error|absent).*\n.*\n +now: +not-in-time 69, partial, 0 rows/);
-    assert.match(worse, /--json odd:yes.*\n.*3 rows.*\n +now: +ok, partial, 2 rows/);
+  await t.test('with half an index, the comparison finds the pages that come early', async () => {
+    const early = written.filter(({ mayBeEarly }) => mayBeEarly);
+    assert.match(worseIn(await repliesOf(logger, early), released).join('\n'), /now: +ok, partial/);
   });
 
   await t.test('on a full volume', async () => {

@@ -1,5 +1,5 @@
 // Generated queries and command lines go to the last release, and then to today's code on the same data directory. Each difference
-// must be a correction in corrections.ts. SEED gives other inputs, and RELEASE compares with an earlier release.
+// must be a correction in corrections.ts. SEED gives other inputs.
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
@@ -8,8 +8,9 @@ import { sharedConsul } from '../support/consul.ts';
 import { fixtureLines } from '../support/fixture-lines.ts';
 import { Loggers } from '../support/loggers.ts';
 import { Random } from '../support/random.ts';
-import { RELEASES, release } from '../support/releases.ts';
+import { lastRelease } from '../support/releases.ts';
 import { type Answer, answerOf, describeChange } from './answers.ts';
+import { BREAKS } from './breaks.ts';
 import { collect } from './contents.ts';
 import { CORRECTIONS, type Correction } from './corrections.ts';
 import {
@@ -23,7 +24,7 @@ import {
 import { isKept } from './kept.ts';
 import { TODAY } from './versions.ts';
 
-const { SEED = '1', RELEASE = RELEASES.at(-1) } = process.env;
+const { SEED = '1' } = process.env;
 const COUNTS = { queries: 800, searches: 200, files: 40 };
 const consul = sharedConsul();
 
@@ -35,7 +36,7 @@ async function store(api: string, lines: readonly string[]): Promise<void> {
   for (const request of await podLogRequests(END_MS)) await collect(api, request);
 }
 
-test(`today's code answers as ${RELEASE} does, with SEED=${SEED}`, async (t) => {
+test(`today's code answers as the last release does, with SEED=${SEED}`, async (t) => {
   const random = new Random(Number(SEED));
   const lines = [...(await fixtureLines()), ...AMBIGUOUS_LINES];
   const generated = [
@@ -44,7 +45,7 @@ test(`today's code answers as ${RELEASE} does, with SEED=${SEED}`, async (t) => 
     Array.from({ length: COUNTS.files }, () => generatedProduce(random)),
   ];
   const inputs = [...generated.flat(), ...CORRECTIONS.map(({ example }) => example)];
-  const last = await release(RELEASE);
+  const last = await lastRelease();
   const loggers = await Loggers.start(t, { consulUrls: consul().urls, count: 1, main: last.logger });
   const [logger] = loggers.all;
   const answersOf = async (version) => {
@@ -88,9 +89,10 @@ test(`today's code answers as ${RELEASE} does, with SEED=${SEED}`, async (t) => 
   });
 });
 
-test("the changelog's newest version has no breaks, and lists each correction, which has a reason", () => {
+test("the changelog's newest version lists each break, and each correction, which has a reason", () => {
   const [, newest] = readFileSync(new URL('../../CHANGELOG.md', import.meta.url), 'utf8').split(/^## /m);
-  assert.doesNotMatch(newest, /^#+ .*\bbreak/im);
+  for (const { note } of BREAKS)
+    assert.ok(newest.replace(/\s+/g, ' ').includes(note), `not in the changelog: ${note}`);
   const corrected = newest.split(/^#+ /m).find((section) => section.startsWith('Corrected wrong results'));
   for (const { note, reason } of CORRECTIONS) {
     assert.ok(reason?.trim(), `no reason: ${note}`);

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
 import { GROUP_EXPIRY_MS, type GroupCommand, GroupTable } from '../../src/groups/table.ts';
-import { release } from '../support/releases.ts';
+import { lastRelease } from '../support/releases.ts';
 
 const name = fc.constantFrom('a', 'b', 'c');
 const names = fc.array(name, { maxLength: 2 });
@@ -39,8 +39,8 @@ const anyChange: fc.Arbitrary<GroupCommand | string> = fc.oneof(
   name,
 );
 
-test('f2165e4 derives the same groups from the same commands', async () => {
-  const released = await (await release('f2165e4')).import('groups/table.ts');
+test('the last release derives the same groups from the same commands', async () => {
+  const released = await (await lastRelease()).import('groups/table.ts');
   const steps = fc.array(fc.tuple(anyChange, fc.nat(8), fc.boolean()), { size: 'medium' });
   fc.assert(
     fc.property(steps, (all) => {

@@ -1,14 +1,11 @@
-// A released `dlog health` fails for every warning that it does not know, so a new one must not reach it if the cluster is healthy.
+// The last release's `dlog health` fails for every warning that it does not know, so a new one must not reach it if the cluster is healthy.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { problemsIn } from '../../src/cli/commands/health.ts';
 import { WARNING_CODES } from '../../src/contract/index.ts';
 import { startApi } from '../support/api.ts';
 import { runCli } from '../support/cli.ts';
-import { RELEASES, release } from '../support/releases.ts';
-
-/** 0.8.0 added this warning, and its programs may read it. The upgrade steps name the conflict. */
-const ALSO_FAILS_FOR = { d237e23e: ['index-behind'] };
+import { lastRelease } from '../support/releases.ts';
 
 const codesIn = ({ warnings }) => warnings.map(({ code }) => code);
 
@@ -33,26 +30,24 @@ async function loggerWithWarnings(t) {
   return { url: api.url, warn, harmless };
 }
 
-for (const name of RELEASES.slice(RELEASES.indexOf('d237e23e')))
-  test(`dlog health of ${name} fails for no further harmless warning`, async (t) => {
-    const { dlog: main } = await release(name);
-    const { url, warn, harmless: today } = await loggerWithWarnings(t);
-    const harmless = today.filter((code) => !ALSO_FAILS_FOR[name]?.includes(code));
-    const health = () => runCli(['health', '--json', '--url', url], { main });
-    warn(harmless);
-    const { code, errors } = await health();
-    assert.equal(code, 0, errors);
-    warn(WARNING_CODES);
-    assert.deepEqual(
-      JSON.parse((await health()).output).problems,
-      WARNING_CODES.filter((one) => !harmless.includes(one)).map((one) => `<${one}>`),
-    );
-  });
+test("the last release's dlog health fails for no harmless warning", async (t) => {
+  const { dlog: main } = await lastRelease();
+  const { url, warn, harmless } = await loggerWithWarnings(t);
+  const health = () => runCli(['health', '--json', '--url', url], { main });
+  warn(harmless);
+  const { code, errors } = await health();
+  assert.equal(code, 0, errors);
+  warn(WARNING_CODES);
+  assert.deepEqual(
+    JSON.parse((await health()).output).problems,
+    WARNING_CODES.filter((one) => !harmless.includes(one)).map((one) => `<${one}>`),
+  );
+});
 
 test("the last release's dlog and other programs get all warnings", async (t) => {
   const { url, warn } = await loggerWithWarnings(t);
   warn(WARNING_CODES);
-  const { dlog: main } = await release(RELEASES.at(-1));
+  const { dlog: main } = await lastRelease();
   const { output } = await runCli(['status', '--json', '--url', url], { main });
   assert.deepEqual(codesIn(JSON.parse(output)), WARNING_CODES);
   assert.deepEqual(codesIn(await (await fetch(`${url}/api/v1/status`)).json()), WARNING_CODES);

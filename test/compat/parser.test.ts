@@ -1,24 +1,23 @@
-// The last two releases and today's code parse the same lines. Each difference must be of a kind that parser/reviewed.ts lists, so a new
+// The last release and today's code parse the same lines. Each difference must be of a kind that parser/reviewed.ts lists, so a new
 // rule changes only what it was meant to change. SEED gives other variations.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { correctedOf, embeddedOf, readerOf } from '../../src/search/fields/entry.ts';
 import { entryOf } from '../../src/search/fields/parse.ts';
 import { Random, SEED } from '../support/random.ts';
-import { RELEASES, release } from '../support/releases.ts';
+import { lastRelease } from '../support/releases.ts';
 import { type Difference, KINDS } from './parser/reviewed.ts';
 import { type Sample, samplesOf } from './parser/samples.ts';
 
 const RECORD_MS = Date.UTC(2026, 0, 31, 12);
 const REPORTED_MAX = 30;
 const TODAY = { entryOf, correctedOf, embeddedOf, readerOf };
-const COMPARED = RELEASES.slice(-2);
 const samples = await samplesOf(new Random(SEED));
 
 /** The values of each field, as a query sees them. */
 function fieldsOf(parser, line: string): Map<string, readonly string[]> {
   const entry = parser.entryOf(line, RECORD_MS);
-  const added = [...parser.embeddedOf(entry).names, ...(parser.correctedOf?.(entry).names ?? [])];
+  const added = [...parser.embeddedOf(entry).names, ...parser.correctedOf(entry).names];
   const names = new Set(['level', 'service', 'message', ...entry.names, ...added]);
   return new Map([
     ...[...names].map((name) => [name, parser.readerOf(name)(entry)] as const),
@@ -53,24 +52,18 @@ function differencesIn(sample: Sample, former): Difference[] {
 const describeOne = ({ sample, field, before, now }: Difference): string =>
   `${field}: ${JSON.stringify(before)} → ${JSON.stringify(now)} in ${JSON.stringify(sample.line.slice(0, 200))}`;
 
-for (const name of COMPARED)
-  test(`today's parser differs from that of ${name} only in reviewed ways, with SEED=${SEED}`, async (t) => {
-    const released = await release(name);
-    const former = {
-      ...(await released.import('search/fields/parse.ts')),
-      ...(await released.import('search/fields/entry.ts')),
-    };
-    const differences = samples.flatMap((sample) => differencesIn(sample, former));
-    const kinds = Object.entries(KINDS).filter(([, { since }]) => since.includes(name));
-    t.diagnostic(`${differences.length} differences in ${samples.length} lines`);
-    const unlisted = differences.filter((one) => !kinds.some(([, { covers }]) => covers(one)));
-    const report = unlisted.slice(0, REPORTED_MAX).map(describeOne);
-    assert.ok(unlisted.length === 0, `${unlisted.length} are of no listed kind:\n${report.join('\n')}`);
-    const unused = kinds.filter(([, { covers }]) => !differences.some(covers)).map(([kind]) => kind);
-    assert.deepEqual(unused, []);
-  });
-
-test('the list names no other release', () => {
-  const named = new Set(Object.values(KINDS).flatMap(({ since }) => since));
-  assert.deepEqual([...named.difference(new Set(COMPARED))], []);
+test(`today's parser differs from the last release's only in reviewed ways, with SEED=${SEED}`, async (t) => {
+  const released = await lastRelease();
+  const former = {
+    ...(await released.import('search/fields/parse.ts')),
+    ...(await released.import('search/fields/entry.ts')),
+  };
+  const differences = samples.flatMap((sample) => differencesIn(sample, former));
+  const kinds = Object.entries(KINDS);
+  t.diagnostic(`${differences.length} differences in ${samples.length} lines`);
+  const unlisted = differences.filter((one) => !kinds.some(([, covers]) => covers(one)));
+  const report = unlisted.slice(0, REPORTED_MAX).map(describeOne);
+  assert.ok(unlisted.length === 0, `${unlisted.length} are of no listed kind:\n${report.join('\n')}`);
+  const unused = kinds.filter(([, covers]) => !differences.some(covers)).map(([kind]) => kind);
+  assert.deepEqual(unused, []);
 });

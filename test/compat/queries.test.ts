@@ -1,27 +1,26 @@
-// Queries keep their meaning: today's logger and each release with a search find the lines that queries/matches.txt names.
+// Queries keep their meaning: today's logger and the last release's find the lines that queries/matches.txt names.
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { sharedConsul } from '../support/consul.ts';
 import { Loggers } from '../support/loggers.ts';
-import { RELEASES, release } from '../support/releases.ts';
+import { lastRelease } from '../support/releases.ts';
 import { TODAY } from './versions.ts';
 
 const textOf = (path: string) => readFileSync(new URL(path, import.meta.url), 'utf8');
-const VERSIONS = [...RELEASES.slice(RELEASES.indexOf('052873f1')), 'today'] as const;
+const CHANGELOG = textOf('../../CHANGELOG.md').replace(/\s+/g, ' ');
 const consul = sharedConsul();
 
 const corpus = textOf('queries/matches.txt')
   .split(/\n(?! )/)
   .filter((entry) => entry !== '' && !entry.startsWith('#'))
   .map((entry) => {
-    const [first, ...rest] = entry.split('\n');
-    const [query, found] = first.split(' → ');
-    const earlier = rest.map((line) => {
-      const [, name, matches, note] = /^ {2}(\w+) → (.+?) {2}# (.+)$/.exec(line) ?? assert.fail(line);
-      return { name, matches, note };
-    });
-    return { query, found, earlier };
+    const [first, corrected] = entry.split('\n');
+    const [query, today] = first.split(' → ');
+    if (!corrected) return { query, today, before: today };
+    const [, before, note] = /^ {2}before → (.+?) {2}# (.+)$/.exec(corrected) ?? assert.fail(corrected);
+    assert.ok(CHANGELOG.includes(note), `not in the changelog: ${note}`);
+    return { query, today, before };
   });
 
 async function matchesOf(api: string, query: string): Promise<string> {
@@ -36,9 +35,9 @@ async function matchesOf(api: string, query: string): Promise<string> {
   return rows.map(({ offset }) => offset + 1).join(' ') || 'none';
 }
 
-for (const [at, version] of VERSIONS.entries())
+for (const version of ['before', 'today'])
   test(`the queries of the corpus find their lines: ${version}`, async (t) => {
-    const { logger: main } = version === 'today' ? TODAY : await release(version);
+    const { logger: main } = version === 'today' ? TODAY : await lastRelease();
     const { apis } = await Loggers.start(t, { consulUrls: consul().urls, count: 1, main });
     const stored = await fetch(`${apis[0]}/api/v1/lines`, {
       method: 'POST',
@@ -46,20 +45,9 @@ for (const [at, version] of VERSIONS.entries())
     });
     assert.equal(stored.status, 200, await stored.text());
     const wrong = [];
-    for (const { query, found, earlier } of corpus) {
-      const listed = VERSIONS.slice(at).flatMap((one) => earlier.filter(({ name }) => name === one));
-      const [expected, actual] = [listed[0]?.matches ?? found, await matchesOf(apis[0], query)];
+    for (const { query, [version]: expected } of corpus) {
+      const actual = await matchesOf(apis[0], query);
       if (actual !== expected) wrong.push(`${query} → ${actual}, not ${expected}`);
     }
     assert.deepEqual(wrong, []);
   });
-
-test('the changelog describes each change of meaning', () => {
-  const notes = textOf('../../CHANGELOG.md').replace(/\s+/g, ' ');
-  const changes = corpus.flatMap(({ earlier }) => earlier);
-  assert.ok(changes.length > 0);
-  assert.deepEqual(
-    changes.filter(({ name, note }) => !VERSIONS.includes(name) || !notes.includes(note)),
-    [],
-  );
-});

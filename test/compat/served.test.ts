@@ -1,9 +1,9 @@
-// Programs keep working: whatever the running programs of a release serve, today's serve too.
+// Programs keep working: whatever the running programs of the last release serve, today's serve too.
 import { type TestContext, test } from 'node:test';
 import { sharedConsul } from '../support/consul.ts';
-import { RELEASES, release } from '../support/releases.ts';
+import { lastRelease } from '../support/releases.ts';
 import { assertKept } from './kept.ts';
-import { runsDlog, type Served, servedBy } from './served.ts';
+import { type Served, servedBy } from './served.ts';
 import { TODAY, type Version } from './versions.ts';
 
 /** One line that each list must have, so that an empty list cannot pass. */
@@ -33,13 +33,9 @@ async function examine(t: TestContext, version: Version): Promise<Served> {
 
 test("today's programs serve", async (t) => {
   const today = await examine(t, TODAY);
-  for (const name of RELEASES) {
-    const version = await release(name);
-    const released = await examine(t, version);
-    const parts = Object.keys(KNOWN).filter((part) => part !== 'dlog' || runsDlog(version));
-    for (const part of parts as (keyof Served)[])
-      await t.test(`the ${part} of ${name}`, () =>
-        assertKept(name, KNOWN[part], released[part], today[part]),
-      );
-  }
+  const released = await examine(t, await lastRelease());
+  for (const [part, known] of Object.entries(KNOWN))
+    await t.test(`the ${part} of the last release`, () =>
+      assertKept(part, known, released[part], today[part]),
+    );
 });

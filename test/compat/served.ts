@@ -6,7 +6,6 @@ import type { LoggerProcess } from '../support/logger-process.ts';
 import { Loggers, type Owner } from '../support/loggers.ts';
 import { PodStory, storyRequestOf } from '../support/pod-story.ts';
 import { startProducer } from '../support/producer-process.ts';
-import { RELEASES, type ReleaseName } from '../support/releases.ts';
 import type { Version } from './versions.ts';
 
 export type Served = Record<'routes' | 'answers' | 'dlog' | 'metrics', string[]>;
@@ -88,7 +87,51 @@ const OWN_FIELDS = /^(log-|location$|allow$|accept-post$)/;
 
 type Call = readonly [call: string, body?: unknown, headers?: Readonly<Record<string, string>>];
 
-/** A release answers 404 to what it does not have yet. */
+const COLLECTED = {
+  resource: {
+    attributes: Object.entries({
+      namespace: 'shop',
+      pod: 'cart-0',
+      statefulset: 'cart',
+      container: 'app',
+    }).map(([name, stringValue]) => ({ key: `k8s.${name}.name`, value: { stringValue } })),
+  },
+  scopeLogs: [{ logRecords: [{ body: { stringValue: 'level=error msg=collected pod=other' } }] }],
+};
+
+const EXIT = {
+  level: 'error',
+  reason: 'Error',
+  msg: 'Error: Container app exited with code 1',
+  exit_code: 1,
+  restart_count: 3,
+};
+const CRASH = {
+  ...COLLECTED,
+  scopeLogs: [
+    {
+      logRecords: [
+        {
+          body: { stringValue: JSON.stringify(EXIT) },
+          attributes: [{ key: 'log.iostream', value: { stringValue: 'event' } }],
+        },
+      ],
+    },
+  ],
+};
+
+const STATE = new PodStory('ledger', Date.now()).is(0, 'unscheduled').lines;
+
+const SERVED = new PodStory('gateway', Date.now()).writes(0, 'info: served after 12ms {"status":503}').lines;
+const TOOK = encodeURIComponent(String.raw`/after (?<took>\d+)ms/`);
+
+const ORDERED = new PodStory('orders', Date.now()).writes(
+  0,
+  'stored Order(id=7, city=oslo)',
+  "KeyError: 'CHF'",
+);
+const MANY_GROUPS = Array.from({ length: 33 }, (_, at) => `(?<g${at}>o?)`).join('');
+
 const CALLS: readonly Call[] = [
   [
     'POST /api/v1/log',
@@ -124,10 +167,6 @@ const CALLS: readonly Call[] = [
   ['GET /api/v1/topics'],
   ['GET /api/v1/groups'],
   ...['/livez', '/readyz', '/leaderz', '/'].map((path): Call => [`GET ${path}`]),
-];
-
-/** Earlier releases refuse some of these in other ways than with 404. */
-const CALLS_SINCE_0_3: readonly Call[] = [
   ['PUT /api/v1/topics/parted', { partitions: 2, settings: { 'message.timestamp.type': 'CreateTime' } }],
   ['PATCH /api/v1/topics/parted', { settings: { 'retention.ms': -1 } }],
   ['POST /api/v1/topics/parted/log?partition=1', [{ value: 'a', createTime: 1 }]],
@@ -140,9 +179,6 @@ const CALLS_SINCE_0_3: readonly Call[] = [
   ['GET /api/v1/search/counts?q=found&since=1h'],
   ['GET /api/v1/search/values?q=found&field=level'],
   ['DELETE /api/v1/groups/nobody'],
-];
-
-const CALLS_SINCE_0_4: readonly Call[] = [
   ['GET /api/v1/search?q=found&topic=*&sort=time&fields=true&highlight=true'],
   ['GET /api/v1/search/context?offset=0&before=1&after=1'],
   ['GET /api/v1/search/counts?q=found&by=level'],
@@ -164,21 +200,6 @@ const CALLS_SINCE_0_4: readonly Call[] = [
     'detected_labels',
     'detected_fields',
   ].map((route): Call => [`GET /loki/api/v1/${route}?query={app="a"}&start=999999999&end=1000000001`]),
-];
-
-const COLLECTED = {
-  resource: {
-    attributes: Object.entries({
-      namespace: 'shop',
-      pod: 'cart-0',
-      statefulset: 'cart',
-      container: 'app',
-    }).map(([name, stringValue]) => ({ key: `k8s.${name}.name`, value: { stringValue } })),
-  },
-  scopeLogs: [{ logRecords: [{ body: { stringValue: 'level=error msg=collected pod=other' } }] }],
-};
-
-const CALLS_SINCE_0_5: readonly Call[] = [
   ['PUT /api/v1/topics/pods', { settings: { 'otlp.format': 'line', 'budget.bytes': 64 * 1024 * 1024 } }],
   ['POST /v1/logs', { resourceLogs: [COLLECTED] }, { 'dlog-topic': 'pods.{namespace}' }],
   ['POST /otlp/v1/logs', { resourceLogs: [COLLECTED] }],
@@ -189,9 +210,6 @@ const CALLS_SINCE_0_5: readonly Call[] = [
   ['GET /api/v1/search?q=worklaod:cart&topic=pods*'],
   ['GET /api/v1/search/patterns?topic=pods*&since=1h&compare=previous'],
   ['GET /api/v1/topics/pods.shop/search/context?offset=0'],
-];
-
-const CALLS_SINCE_0_6: readonly Call[] = [
   ['GET /api/v1/search/changes?topic=pods*&since=1h'],
   ['GET /api/v1/search?q=namespace:shpo&topic=pods*'],
   ['GET /api/v1/search?q=pod:other&topic=pods*'],
@@ -199,67 +217,22 @@ const CALLS_SINCE_0_6: readonly Call[] = [
   ['PATCH /api/v1/topics/pods.shop', { settings: { 'managed.by': 'user' } }],
   ['GET /api/v1/erasure'],
   ['POST /api/v1/erasure?topic=*'],
-];
-
-const EXIT = {
-  level: 'error',
-  reason: 'Error',
-  msg: 'Error: Container app exited with code 1',
-  exit_code: 1,
-  restart_count: 3,
-};
-const CRASH = {
-  ...COLLECTED,
-  scopeLogs: [
-    {
-      logRecords: [
-        {
-          body: { stringValue: JSON.stringify(EXIT) },
-          attributes: [{ key: 'log.iostream', value: { stringValue: 'event' } }],
-        },
-      ],
-    },
-  ],
-};
-
-const CALLS_SINCE_0_7: readonly Call[] = [
   ['POST /v1/logs', { resourceLogs: [CRASH] }, { 'dlog-topic': 'pods.{namespace}', 'dlog-sender': 'node-1' }],
   ['GET /api/v1/search/trouble?topic=pods*&q=namespace:shop&limit=5&maxAge=1s'],
   ['GET /api/v1/search/trouble?maxAge=1h'],
   ['GET /api/v1/erasure/plan?topic=parted'],
   ['GET /api/v1/erasure/plan?topic=orders'],
   ['GET /api/v1/erasure/plan?topic=orders&partition=0&from=0&through=0'],
-];
-
-const STATE = new PodStory('ledger', Date.now()).is(0, 'unscheduled').lines;
-
-const CALLS_SINCE_0_8: readonly Call[] = [
   ['POST /v1/logs', JSON.parse(storyRequestOf(STATE)), { 'dlog-topic': 'pods.{namespace}' }],
   ['GET /api/v1/search/trouble?topic=pods*&q=workload:ledger'],
   ['POST /api/v1/lines', { msg: 'SocketTimeoutException' }, { 'content-type': 'text/plain' }],
   ['GET /api/v1/search?q=TimeoutException'],
   ['GET /api/v1/search?q=1)+no+table'],
-];
-
-const SERVED = new PodStory('gateway', Date.now()).writes(0, 'info: served after 12ms {"status":503}').lines;
-const TOOK = encodeURIComponent(String.raw`/after (?<took>\d+)ms/`);
-
-const CALLS_SINCE_0_9: readonly Call[] = [
   ['GET /api/v1/status?inspect=true'],
   ['POST /v1/logs', JSON.parse(storyRequestOf(SERVED)), { 'dlog-topic': 'pods.{namespace}' }],
   ['GET /api/v1/search?topic=pods*&q=status:503&fields=true'],
   [`GET /api/v1/search?topic=pods*&fields=true&q=${TOOK}`],
   [`GET /api/v1/search/stats?topic=pods*&field=took&by=status&q=${TOOK}`],
-];
-
-const ORDERED = new PodStory('orders', Date.now()).writes(
-  0,
-  'stored Order(id=7, city=oslo)',
-  "KeyError: 'CHF'",
-);
-const MANY_GROUPS = Array.from({ length: 33 }, (_, at) => `(?<g${at}>o?)`).join('');
-
-const CALLS_SINCE_0_10: readonly Call[] = [
   [
     'PUT /api/v1/topics/remote-pods.prod',
     { settings: { 'otlp.format': 'line', 'budget.bytes': 64 * 1024 * 1024 } },
@@ -274,6 +247,11 @@ const CALLS_SINCE_0_10: readonly Call[] = [
   ['GET /api/v1/search?topic=remote-pods.*&q=level:error'],
   [`GET /api/v1/search?topic=remote-pods.*&q=${encodeURIComponent(`/stored${MANY_GROUPS}/`)}`],
   ['GET /api/v1/search/trouble?topic=pods*&topic=remote-pods.*&q=cluster:*'],
+  ['GET /api/v1/search?topic=pods*&highest=status&fields=true'],
+  [`GET /api/v1/search?topic=pods*&lowest=took&q=${TOOK}`],
+  ['GET /api/v1/search?topic=pods*&highest=status&lowest=status'],
+  ['GET /api/v1/search/stats?topic=pods*&by=workload&distinct=pod&share=level:error&sort=share&buckets=2'],
+  ['POST /v1/logs?nodes=true', { resourceLogs: [] }],
 ];
 
 async function answerTo(api: string, [call, body, headers]: Call, name: string): Promise<string[]> {
@@ -327,13 +305,9 @@ const COMMANDS = [
   String.raw`stats -n shop /(?<took>\d+)ms/ --field took --by status`,
   'logs --from-cluster prod -n shop',
   'trouble -A',
+  'search -n shop --highest status',
+  'stats -n shop --by workload --distinct pod --share level:error',
 ];
-
-/**
- * Each command starts a process. The last release has passed this test with the commands of the earlier ones, so its lines include theirs.
- * That does not hold for metrics, of which a release shows only some.
- */
-export const runsDlog = ({ name }: Version): boolean => name === undefined || name === RELEASES.at(-1);
 
 async function dlogAnswers({ dlog }: Version, api: string): Promise<string[]> {
   const lines: string[] = [];
@@ -378,19 +352,6 @@ export async function servedBy(
   consulUrls: readonly string[],
 ): Promise<Served | null> {
   const isRelease = version.name !== undefined;
-  const since = <Item>(name: ReleaseName, items: readonly Item[]): readonly Item[] =>
-    version.name === undefined || RELEASES.indexOf(version.name) >= RELEASES.indexOf(name) ? items : [];
-  const calls = [
-    ...CALLS,
-    ...since('052873f1', CALLS_SINCE_0_3),
-    ...since('d274a71d', CALLS_SINCE_0_4),
-    ...since('1925b556', CALLS_SINCE_0_5),
-    ...since('5fe409c4', CALLS_SINCE_0_6),
-    ...since('d237e23e', CALLS_SINCE_0_7),
-    ...since('42ef1807', CALLS_SINCE_0_8),
-    ...since('ad96d2f7', CALLS_SINCE_0_9),
-    ...since('ba114533', CALLS_SINCE_0_10),
-  ];
   const loggers = await Loggers.start(owner, {
     consulUrls,
     count: 2,
@@ -402,10 +363,10 @@ export async function servedBy(
   const leader = await loggers.inSync();
   const [follower] = loggers.others(leader) as [LoggerProcess];
   const answers = await answerTo(follower.api, ['POST /api/v1/log', ['a']], 'POST at a follower');
-  for (const [at, call] of calls.entries())
+  for (const [at, call] of CALLS.entries())
     answers.push(...(await answerTo(leader.api, call, `${at} ${call[0]}`)));
   const producer = await startProducer(owner, [leader.api], 1, version.producer);
-  const dlog = runsDlog(version) ? await dlogAnswers(version, leader.api) : [];
+  const dlog = await dlogAnswers(version, leader.api);
   const scrape = async (url: string): Promise<string[]> => {
     const answer = await eventually(`${url} listens`, () => fetch(`${url}/metrics`).catch(() => null));
     return metricsIn(await answer.text(), isRelease);

@@ -1,11 +1,11 @@
-// Programs keep compiling: the compiler compares the client's types with those of each release.
+// Programs keep compiling: the compiler compares the client's types with those of the last release.
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { promisify } from 'node:util';
-import { RELEASES, release } from '../support/releases.ts';
+import { lastRelease } from '../support/releases.ts';
 import { TODAY } from './versions.ts';
 
 const INDEX = 'src/client/index.ts';
@@ -20,35 +20,30 @@ type Arguments<T> = { [K in keyof T]: T[K] extends (...all: infer A) => unknown 
 type Loose<T> = T extends string ? string : T extends Uint8Array | bigint ? T : T extends object ? { [K in keyof T]: Loose<T[K]> } : T;
 `;
 
-function checkOf(name: string, isType: boolean, releaseName: string): string {
+function checkOf(name: string, isType: boolean): string {
   const [old, now] = [`Old.${name}`, `Now.${name}`];
   if (CLASSES.includes(name)) return `Wider<Arguments<${old}>, Pick<Arguments<${now}>, keyof ${old}>>`;
   if (!isType) return `typeof ${now}`;
-  // f2165e4 added null values.
-  const same =
-    releaseName === 'f669eaa' && /^Read(Record|Result)$/.test(name) ? [] : [`Wider<${now}, Loose<${old}>>`];
   // A callback of an old program is given today's values, so its option is compared by name only.
   const passed = /Options$/.test(name) ? `Wider<Omit<${old}, 'onRetry'>, ${now}>` : `Wider<${old}, ${now}>`;
-  return `[Wider<keyof ${old}, keyof ${now}>, ${GIVEN.test(name) ? passed : same}]`;
+  return `[Wider<keyof ${old}, keyof ${now}>, ${GIVEN.test(name) ? passed : `Wider<${now}, Loose<${old}>>`}]`;
 }
 
-test("the client's exports have the members of each release, and take the same arguments", async (t) => {
+test("the client's exports have the members of the last release, and take the same arguments", async (t) => {
+  const last = await lastRelease();
   // Inside the checkout, so that the compiler finds Node's types.
-  const directory = await mkdtemp(join((await release(RELEASES[0])).directory, '../types-'));
+  const directory = await mkdtemp(join(last.directory, '../types-'));
   t.after(() => rm(directory, { recursive: true }));
-  for (const name of RELEASES) {
-    const index = join((await release(name)).directory, INDEX);
-    const lists = [...(await readFile(index, 'utf8')).matchAll(/export (type )?\{(.*?)\}/gs)];
-    const checks = lists.flatMap(([, allTypes, list = '']) =>
-      [...list.matchAll(/(type )?(\w+)/g)].map(
-        ([, type, one = '']) =>
-          `export type Of${one} = ${checkOf(one, (allTypes ?? type) !== undefined, name)};`,
-      ),
-    );
-    assert.ok(checks.length > CLASSES.length);
-    const imports = `import type * as Old from '${index}';\nimport type * as Now from '${join(TODAY.directory, INDEX)}';\n`;
-    await writeFile(join(directory, `${name}.ts`), imports + PRELUDE + checks.join('\n'));
-  }
+  const index = join(last.directory, INDEX);
+  const lists = [...(await readFile(index, 'utf8')).matchAll(/export (type )?\{(.*?)\}/gs)];
+  const checks = lists.flatMap(([, allTypes, list = '']) =>
+    [...list.matchAll(/(type )?(\w+)/g)].map(
+      ([, type, one = '']) => `export type Of${one} = ${checkOf(one, (allTypes ?? type) !== undefined)};`,
+    ),
+  );
+  assert.ok(checks.length > CLASSES.length);
+  const imports = `import type * as Old from '${index}';\nimport type * as Now from '${join(TODAY.directory, INDEX)}';\n`;
+  await writeFile(join(directory, 'checks.ts'), imports + PRELUDE + checks.join('\n'));
   const settings = { extends: join(TODAY.directory, 'tsconfig.json'), include: ['*.ts'] };
   await writeFile(join(directory, 'tsconfig.json'), JSON.stringify(settings));
   const tsc = join(TODAY.directory, 'node_modules/typescript/bin/tsc');

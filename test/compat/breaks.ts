@@ -1,0 +1,20 @@
+// What the last release has and today's code has dropped on purpose. The list is emptied at each release.
+
+export interface Break {
+  /** Words that describe it in CHANGELOG.md, under the newest version. */
+  readonly note: string;
+  /**
+   * The lines that are gone, by the name of their list in declared.test.ts or served.test.ts. Each pattern must match one.
+   * A break that those lists do not show has none.
+   */
+  readonly lost: Readonly<Record<string, RegExp>>;
+}
+
+export const BREAKS: readonly Break[] = [
+  { note: 'WebSocket append stream', lost: {} },
+  { note: 'level 9', lost: {} },
+  { note: '`dlog raise-format`', lost: { 'dlog lines': /\braise-format\b/, dlog: /^dlog raise-format / } },
+  { note: '`POST /api/v1/format`', lost: { routes: /^POST \/api\/v1\/format\b/ } },
+  { note: '`collector.image`', lost: { chartParts: /^values\.collector\.image\./ } },
+  { note: 'OpenTelemetry Collector', lost: { packageParts: /^npm run test:opentelemetry$/ } },
+];
