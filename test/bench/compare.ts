@@ -1,7 +1,6 @@
-// Measures two sides in turn, such as this build and a release, and gives the medians and their ratios. The speed of a virtual
+// Measures two sides in turn, such as this build and the last release, and gives the medians and their ratios. The speed of a virtual
 // machine changes from minute to minute, so figures from separate runs cannot be compared.
 import { run } from '../../scripts/tools/index.ts';
-import type { ReleaseName } from '../support/releases.ts';
 import type { LatencyResult } from './latency.ts';
 import { median, round } from './numbers.ts';
 import { reportOf } from './reports.ts';
@@ -69,15 +68,15 @@ export interface Sides {
   readonly columns: readonly string[];
 }
 
-function beside(name: ReleaseName): Pick<Sides, 'other' | 'labels'> {
-  const release = process.env.BASELINE ? 'BASELINE' : name;
-  return { other: { release }, labels: ['this build', release] };
-}
+const OTHER_SIDE: Pick<Sides, 'other' | 'labels'> = {
+  other: { release: process.env.BASELINE ? 'BASELINE' : 'last' },
+  labels: ['this build', process.env.BASELINE ? 'BASELINE' : 'last release'],
+};
 
 const client = (sizeBytes: number): Sides => ({
   name: `client, ${sizeBytes} B`,
   command: `throughput --warmup 2 --seconds 3 --size ${sizeBytes}`,
-  ...beside('f2165e4'),
+  ...OTHER_SIDE,
   columns: ['records/s'],
 });
 
@@ -88,13 +87,13 @@ export const BESIDE_RELEASES: Readonly<Record<string, Sides>> = {
   ndjson: {
     name: 'NDJSON, 1 GB',
     command: 'catch-up --readers 1 --rate 0',
-    ...beside('f2165e4'),
+    ...OTHER_SIDE,
     columns: ['records/s'],
   },
   overload: {
     name: 'overload',
     command: 'overload --seconds 8',
-    ...beside('f669eaa'),
+    ...OTHER_SIDE,
     // With the memory, because a larger heap would buy appends.
     columns: [
       'capacity, requests/s',
@@ -107,13 +106,13 @@ export const BESIDE_RELEASES: Readonly<Record<string, Sides>> = {
   idle: {
     name: 'idle',
     command: 'idle --seconds 10',
-    ...beside('f2165e4'),
+    ...OTHER_SIDE,
     columns: ['median logger, MiB'],
   },
   ready: {
     name: 'a follower starts',
     command: 'ready',
-    ...beside('f2165e4'),
+    ...OTHER_SIDE,
     columns: ['until it is ready, median ms'],
   },
 };

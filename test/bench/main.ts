@@ -4,7 +4,7 @@ import { join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { PARTITIONS_MAX } from '../../src/limits.ts';
 import { type Checked, LOAD_PRODUCERS_MAX, LOAD_RECORD_BYTES_MIN } from '../../src/load/index.ts';
-import { RELEASES, release } from '../support/releases.ts';
+import { lastRelease } from '../support/releases.ts';
 import { backups } from './backups.ts';
 import { bucket } from './bucket.ts';
 import { catchUp } from './catch-up.ts';
@@ -99,8 +99,8 @@ async function releaseDirectory(): Promise<string | null> {
   const { release: name } = asked.flags;
   if (name === undefined) return null;
   if (name === 'BASELINE' && process.env.BASELINE) return resolve(process.env.BASELINE);
-  const known = RELEASES.find((one) => one === name) ?? usage(`--release takes ${RELEASES.join(', ')}`);
-  return (await release(known)).directory;
+  if (name !== 'last') usage('--release takes only "last"');
+  return (await lastRelease()).directory;
 }
 
 async function runComparisons(): Promise<CompareResult> {

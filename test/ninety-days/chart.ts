@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { environment, get, onlyContainer, spec } from '../support/manifests.ts';
-import { chartDirectory, manifests, runHelm } from '../support/tools.ts';
+import { manifests, runHelm } from '../support/tools.ts';
 
 export const BUDGET_BYTES = 4 * 2 ** 20;
 export const RETENTION_DAYS = 30;
@@ -32,7 +32,7 @@ export interface Rendered {
   readonly exports: readonly string[][];
 }
 
-function valuesOf(chart: string, cluster: string, bucket: BucketUrls | null): Record<string, unknown> {
+function valuesOf(cluster: string, bucket: BucketUrls | null): Record<string, unknown> {
   const declared = { name: `pods.${DECLARED.namespace}`, settings: { 'retention.ms': `${DECLARED.days}d` } };
   const budget = { name: 'pods.*', settings: { 'budget.bytes': String(BUDGET_BYTES) } };
   const audit = {
@@ -42,7 +42,7 @@ function valuesOf(chart: string, cluster: string, bucket: BucketUrls | null): Re
   return {
     'logger.cluster': cluster,
     'logger.extraEnv': [{ name: 'DLOG_SEGMENT_SIZE_BYTES', value: '1Mi' }],
-    'logger.topics': [...(bucket ? [] : [budget]), declared, ...(chart === chartDirectory ? [audit] : [])],
+    'logger.topics': [...(bucket ? [] : [budget]), declared, audit],
     'kafka.enabled': true,
     ...(bucket && {
       'bucket.url': bucket.log,
@@ -54,7 +54,7 @@ function valuesOf(chart: string, cluster: string, bucket: BucketUrls | null): Re
 }
 
 export const renderChart = (chart: string, cluster: string, bucket: BucketUrls | null): Promise<Rendered> =>
-  renderPodsChart(chart, valuesOf(chart, cluster, bucket));
+  renderPodsChart(chart, valuesOf(cluster, bucket));
 
 /** Renders values-pods.yaml with these further values. */
 export async function renderPodsChart(chart: string, values: Record<string, unknown>): Promise<Rendered> {
@@ -73,9 +73,8 @@ export async function renderPodsChart(chart: string, values: Record<string, unkn
   const objects = manifests(text);
   const logger = onlyContainer(spec(objects, 'StatefulSet', RELEASE).template);
   const variables = environment(objects, logger, new Proxy({}, { get: () => 'of the pod' }));
-  // The chart of a release may have the OpenTelemetry Collector.
   const [collectorTopic] =
-    /(?<="header": "|Dlog-Topic: )[^\s"]+/.exec(text) ?? assert.fail('the collector names no topic');
+    /(?<="header": ")[^\s"]+/.exec(text) ?? assert.fail('the collector names no topic');
   return {
     environment: Object.fromEntries(Object.entries(variables).filter(([name]) => !OF_POD.test(name))),
     topics: objects.find(({ data }) => data?.['topics.json']).data['topics.json'],

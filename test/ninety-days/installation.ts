@@ -1,4 +1,4 @@
-// Three real loggers with the chart's settings, on the fast clock. They begin as 0.5.0.
+// Three real loggers with the chart's settings, on the fast clock. They begin as the last release.
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
@@ -12,7 +12,7 @@ import { eventually } from '../support/eventually.ts';
 import type { LoggerProcess } from '../support/logger-process.ts';
 import { Loggers, type Owner } from '../support/loggers.ts';
 import { programFile } from '../support/programs.ts';
-import { release } from '../support/releases.ts';
+import { lastRelease } from '../support/releases.ts';
 import type { S3Server } from '../support/s3-server.ts';
 import { chartDirectory } from '../support/tools.ts';
 import { type BucketUrls, type Rendered, renderChart } from './chart.ts';
@@ -20,7 +20,6 @@ import type { Clock } from './clock.ts';
 
 /** A token in a file, like the chart's generated one. */
 export const ADMIN = 'the-token-of-the-administrator';
-const FIRST_RELEASE = '1925b556';
 const CALL_TIMEOUT_MS = 60_000;
 /** The statuses after which the manual tells clients to repeat a request. */
 const PASSING = [307, 429, 503, 504];
@@ -85,12 +84,16 @@ export class Installation {
       nodeArguments,
       access: { token: ADMIN },
     });
-    await made.#install(await release(FIRST_RELEASE));
+    await made.#install(await lastRelease());
     for (const logger of made.loggers) made.start(logger);
     await made.settle();
-    await eventually('the declared topics exist', async () =>
-      (await made.call('/api/v1/topics/pods')).text.includes('budget.bytes'),
-    );
+    await eventually('the declared topics exist', async () => {
+      const [pods, audit] = [
+        await made.call('/api/v1/topics/pods'),
+        await made.call('/api/v1/topics/__audit'),
+      ];
+      return pods.text.includes('budget.bytes') && audit.status === 200;
+    });
     return made;
   }
 
@@ -131,10 +134,6 @@ export class Installation {
       this.start(logger);
       await this.#loggers.inSync();
     }
-    await eventually(
-      "the audit's topic exists",
-      async () => (await this.call('/api/v1/topics/__audit')).status === 200,
-    );
   }
 
   /** Resolves when all loggers serve everything that was committed before the call. */

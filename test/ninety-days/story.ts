@@ -27,8 +27,6 @@ export interface Day {
   readonly deleted: readonly string[];
   readonly created: readonly string[];
   readonly upgrades: boolean;
-  /** The administrator gives up the rollback, before the namespaces need the next format level. */
-  readonly raisesFormat: boolean;
   readonly newTopics: readonly UserTopic[];
   /** Users' topics that get lines, in their last partition. */
   readonly appended: readonly string[];
@@ -40,7 +38,7 @@ export interface Day {
   /** Gets the right to the audit, which its predecessor loses. */
   readonly auditor: string | null;
   /** The administrator creates this topic and deletes it. */
-  readonly scratchTopic: string | null;
+  readonly scratchTopic: string;
   /** The number of deletions that a stranger and a team each try afterwards. */
   readonly refusals: number;
   /** The leader gets it in the middle of the output. */
@@ -63,7 +61,7 @@ const AUDITOR_DAYS = [0, 36, 72];
 const LONG_LINE_BYTES = 4000;
 const SHORT_LINE_BYTES = 40;
 
-/** With the days of their creation and of their last lines. 0.5.0 would take over those that the pattern `pods.*` matches. */
+/** With the days of their creation and of their last lines. */
 const USER_TOPICS: readonly (UserTopic & { readonly from: number; readonly until: number })[] = [
   { name: 'pods-archive', partitions: 1, settings: {}, from: 0, until: 18 },
   { name: 'podsx', partitions: 1, settings: { 'retention.ms': '-1' }, from: 0, until: 90 },
@@ -103,7 +101,6 @@ export function storyOf(form: Form, random: Random): Day[] {
       deleted,
       created,
       upgrades: number === UPGRADE_DAY,
-      raisesFormat: number === UPGRADE_DAY + 3 * form.stepDays,
       newTopics: USER_TOPICS.filter(({ from }) => from === number),
       appended: USER_TOPICS.filter(({ from, until }) => from <= number && number <= until).map(
         ({ name }) => name,
@@ -112,7 +109,7 @@ export function storyOf(form: Form, random: Random): Day[] {
       flood: flooder === undefined ? null : { namespace: flooder, lines: 1600, lineBytes: LONG_LINE_BYTES },
       newcomer,
       auditor: AUDITOR_DAYS.includes(number) ? `auditor-since-day-${number}` : null,
-      scratchTopic: number >= UPGRADE_DAY ? `scratch-${number}` : null,
+      scratchTopic: `scratch-${number}`,
       refusals: flooder === undefined ? 1 : 150,
       signal: random.weighted([
         [6, null],

@@ -34,12 +34,11 @@ export async function live(world: World, day: Day, daysPassed: number): Promise<
   });
   await installation.settle();
   if (day.upgrades) await installation.upgrade();
-  if (day.raisesFormat) await raiseFormat(installation);
   for (const { name, partitions, settings } of day.newTopics) {
     await installation.succeed(`/api/v1/topics/${name}`, { method: 'PUT', body: { partitions, settings } });
     model.userTopics.set(name, { name, partitions, settings });
   }
-  if (day.scratchTopic !== null) await deleteAmidRefusals(world, day);
+  await deleteAmidRefusals(world, day);
   for (const topic of day.appended) await append(world, day, topic);
   await collectThroughSignal(world, day);
   model.applyBudget(null);
@@ -48,12 +47,6 @@ export async function live(world: World, day: Day, daysPassed: number): Promise<
     model.applyBudget(`pods.${day.flood.namespace}`);
   }
   await installation.settle();
-}
-
-async function raiseFormat(installation: Installation): Promise<void> {
-  const { format } = JSON.parse(await installation.succeed('/api/v1/status'));
-  assert.equal(format.level, 8, 'the level of 0.5.0 has risen unasked');
-  await installation.succeed('/api/v1/format?level=9', { method: 'POST' });
 }
 
 async function deleteAmidRefusals({ clock, model, installation }: World, day: Day): Promise<void> {

@@ -20,7 +20,7 @@ import { sum, textAt } from '../search/work.ts';
 import { type Sample, TOPICS_PER_SAMPLE } from './samples.ts';
 import { shiftedBatch, shiftedBlock, slotWidthMs } from './shifted.ts';
 
-/** Of the merged batches: what a full log still has of the batches that they have replaced. 0.7.0 would begin to free more than that. */
+/** Of the merged batches: what a full log still has of the batches that they have replaced. */
 const REPLACED_SHARE = 0.12;
 
 interface Copy {

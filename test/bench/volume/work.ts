@@ -1,9 +1,9 @@
-// The README's install with full volumes, beside 0.7.0.
+// The README's install with full volumes, beside the last release.
 import { mkdtempDisposableSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Engine } from '../../../src/search/thread/engine.ts';
-import { release } from '../../support/releases.ts';
+import { lastRelease } from '../../support/releases.ts';
 import { textName } from '../pods/workload.ts';
 import type { Report } from '../reports.ts';
 import { built } from '../rig.ts';
@@ -19,7 +19,7 @@ const ARCHIVE_COST = "what 99,000 blocks in the bucket add to an hour's count, s
 
 export async function fullVolume(options: FillOptions) {
   using directory = mkdtempDisposableSync(`${tmpdir()}/dlog-bench-samples-`);
-  const former = await release('d237e23e');
+  const former = await lastRelease();
   const formerMain = join(former.directory, 'dist/logger/main.js');
   const { Engine: FormerEngine } = await former.import('search/thread/engine.ts');
   const main = built();
@@ -44,7 +44,7 @@ export function fullVolumeReport(run: Awaited<ReturnType<typeof fullVolume>>): R
   const row = (figure: string, result?: number, goal?: number, before?: number): Row => ({
     figure,
     result,
-    '0.7.0': before,
+    'last release': before,
     goal,
   });
   const asked = (figure: string, name: keyof typeof today, goal?: number): Row =>
@@ -79,6 +79,6 @@ export function fullVolumeReport(run: Awaited<ReturnType<typeof fullVolume>>): R
       row('with a bucket, new lines are indexed, s by the clock', run.bucketSeconds, 60),
     ],
     method: `Three loggers with volumes of ${shown(run.volumeBytes / MiB)} MiB hold ${shown(run.textBytes / 1e9)} GB of ${run.text} in ${shown(run.blocks)} blocks, and get 10 GB a day. ${limit}. Other times are CPU time. The last three rows are from one logger with ${SCALED_VOLUME_BYTES / MiB} MiB.`,
-    diagnostics: ['0.7.0', ARCHIVE_COST],
+    diagnostics: ['last release', ARCHIVE_COST],
   };
 }
