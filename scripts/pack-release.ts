@@ -1,4 +1,4 @@
-// `node scripts/pack-release.ts COMMIT`: stores what builds a release in test/compat/releases, because a shallow clone has no
+// `node scripts/pack-release.ts COMMIT`: stores what builds the last release in test/compat/releases, because a shallow clone has no
 // history to take it from. The same commit always gives the same content.
 import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';

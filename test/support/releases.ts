@@ -1,4 +1,4 @@
-// The released versions, for tests that run them beside today's code. Each is unpacked from test/compat/releases and built
+// The last release, for tests that run it beside today's code. It is unpacked from test/compat/releases and built
 // by its own scripts on first use. It runs with today's node_modules.
 import { execFile } from 'node:child_process';
 import { createHash } from 'node:crypto';
@@ -9,28 +9,16 @@ import { fileURLToPath, pathToFileURL } from 'node:url';
 import { promisify } from 'node:util';
 import { brotliDecompressSync } from 'node:zlib';
 
-/** Oldest first; docs/how-to/upgrade.md has their names. To add one, run scripts/pack-release.ts. */
-export const RELEASES = [
-  'f669eaa',
-  'f2165e4',
-  '052873f1',
-  'd274a71d',
-  '1925b556',
-  '5fe409c4',
-  'd237e23e',
-  '42ef1807',
-  'ad96d2f7',
-  'ba114533',
-  'b6a11135',
-] as const;
-export type ReleaseName = (typeof RELEASES)[number];
+/** The commit of 0.11.0. scripts/pack-release.ts makes its archive. */
+const COMMIT = 'b6a11135';
 
 /** Inside the checkout, so that its node_modules is found. */
 const CACHE = fileURLToPath(new URL('../../.cache/releases', import.meta.url));
 const run = promisify(execFile);
 
 export interface Release {
-  readonly name: ReleaseName;
+  /** Its commit. */
+  readonly name: string;
   /** Has src/, dist/, charts/, package.json and the Dockerfile. */
   readonly directory: string;
   /** The logger's main file, for `LoggerProcess.start` and the option `main` of `Loggers`. */
@@ -47,16 +35,14 @@ export interface Release {
   client(): ReturnType<Release['import']>;
 }
 
-const built = new Map<ReleaseName, Promise<string>>();
+let built: Promise<string> | undefined;
 
-export const lastRelease = (): Promise<Release> => release('b6a11135');
-
-export async function release(name: ReleaseName): Promise<Release> {
-  if (!built.has(name)) built.set(name, build(name));
-  const directory = await (built.get(name) as Promise<string>);
+export async function lastRelease(): Promise<Release> {
+  built ??= build();
+  const directory = await built;
   const load = (path: string) => import(pathToFileURL(join(directory, 'src', path)).href);
   return {
-    name,
+    name: COMMIT,
     directory,
     logger: join(directory, 'dist/logger/main.js'),
     producer: join(directory, 'dist/producer/main.js'),
@@ -67,9 +53,9 @@ export async function release(name: ReleaseName): Promise<Release> {
   };
 }
 
-async function build(name: ReleaseName): Promise<string> {
-  const packed = await readFile(new URL(`../compat/releases/${name}.tar.br`, import.meta.url));
-  const directory = join(CACHE, `${name}-${createHash('sha256').update(packed).digest('hex').slice(0, 8)}`);
+async function build(): Promise<string> {
+  const packed = await readFile(new URL(`../compat/releases/${COMMIT}.tar.br`, import.meta.url));
+  const directory = join(CACHE, `${COMMIT}-${createHash('sha256').update(packed).digest('hex').slice(0, 8)}`);
   if (existsSync(directory)) return directory;
   await mkdir(CACHE, { recursive: true });
   const draft = await mkdtemp(`${directory}-`);
@@ -79,10 +65,8 @@ async function build(name: ReleaseName): Promise<string> {
     await unpacking;
     // The build copies files from ./node_modules.
     await symlink('../../../node_modules', join(draft, 'node_modules'));
-    // Where there is this script, `npm run build` may also bundle the client, which tests import from its sources.
-    if (existsSync(join(draft, 'scripts/build.ts')))
-      await run(process.execPath, ['scripts/build.ts'], { cwd: draft });
-    else await run('npm', ['run', 'build'], { cwd: draft });
+    // `npm run build` would also bundle the client, which tests import from its sources.
+    await run(process.execPath, ['scripts/build.ts'], { cwd: draft });
     await rm(join(draft, 'node_modules'));
     await rename(draft, directory);
   } catch (error) {
