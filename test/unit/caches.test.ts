@@ -15,6 +15,7 @@ const EXEMPT = {
   'src/log/partitions/unpacked-reader.ts': 'the key is the object of a segment',
   'src/log/segments/reader.ts': 'the key is the object of a segment',
   'src/logger/agreements/default-topic.ts': 'the key is the id of a logger',
+  'src/peers/releases.ts': 'the keys are the id of a logger, and the random id of its process',
   'src/search/blocks/block.ts': 'the key is the head of a block',
   'src/search/blocks/fetched-files.ts': 'the key is the path of a file',
   'src/search/fields/mask.ts': 'the key is the text from which the value is computed',
