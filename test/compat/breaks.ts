@@ -15,6 +15,9 @@ export const BREAKS: readonly Break[] = [
   { note: 'level 9', lost: {} },
   { note: '`dlog raise-format`', lost: { 'dlog lines': /\braise-format\b/, dlog: /^dlog raise-format / } },
   { note: '`POST /api/v1/format`', lost: { routes: /^POST \/api\/v1\/format\b/ } },
+  { note: 'raiseFormat', lost: { packageParts: /^LogClient\.raiseFormat$/ } },
   { note: '`collector.image`', lost: { chartParts: /^values\.collector\.image\./ } },
   { note: 'OpenTelemetry Collector', lost: { packageParts: /^npm run test:opentelemetry$/ } },
 ];
+
+export const lostIn = (list: string): RegExp[] => BREAKS.flatMap(({ lost }) => lost[list] ?? []);

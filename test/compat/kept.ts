@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { isDeepStrictEqual } from 'node:util';
-import { BREAKS } from './breaks.ts';
+import { lostIn } from './breaks.ts';
 
 /**
  * Asserts that today's lines of a list include the last release's, except for the listed breaks. `known` is a line that shows that the
@@ -14,7 +14,7 @@ export function assertKept(
 ): void {
   assert.ok(released.includes(known), `The release has no "${known}" among ${released.join('\n')}`);
   const missing = [...new Set(released).difference(new Set(today))];
-  const patterns = BREAKS.flatMap(({ lost }) => lost[list] ?? []);
+  const patterns = lostIn(list);
   assert.deepEqual(
     missing.filter((line) => !patterns.some((pattern) => pattern.test(line))),
     [],

@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { promisify } from 'node:util';
 import { lastRelease } from '../support/releases.ts';
+import { lostIn } from './breaks.ts';
 import { TODAY } from './versions.ts';
 
 const INDEX = 'src/client/index.ts';
@@ -20,9 +21,21 @@ type Arguments<T> = { [K in keyof T]: T[K] extends (...all: infer A) => unknown 
 type Loose<T> = T extends string ? string : T extends Uint8Array | bigint ? T : T extends object ? { [K in keyof T]: Loose<T[K]> } : T;
 `;
 
+const last = await lastRelease();
+const client = await last.client();
+
+/** The type of a released class, without the methods that breaks.ts lists. */
+function keptOf(name: string): string {
+  const isLost = (method: string) =>
+    lostIn('packageParts').some((pattern) => pattern.test(`${name}.${method}`));
+  const lost = Object.getOwnPropertyNames(client[name].prototype).filter(isLost);
+  return `Omit<Old.${name}, ${JSON.stringify(lost)}[number]>`;
+}
+
 function checkOf(name: string, isType: boolean): string {
   const [old, now] = [`Old.${name}`, `Now.${name}`];
-  if (CLASSES.includes(name)) return `Wider<Arguments<${old}>, Pick<Arguments<${now}>, keyof ${old}>>`;
+  if (CLASSES.includes(name))
+    return `Wider<Arguments<${keptOf(name)}>, Pick<Arguments<${now}>, keyof ${keptOf(name)}>>`;
   if (!isType) return `typeof ${now}`;
   // A callback of an old program is given today's values, so its option is compared by name only.
   const passed = /Options$/.test(name) ? `Wider<Omit<${old}, 'onRetry'>, ${now}>` : `Wider<${old}, ${now}>`;
@@ -30,7 +43,6 @@ function checkOf(name: string, isType: boolean): string {
 }
 
 test("the client's exports have the members of the last release, and take the same arguments", async (t) => {
-  const last = await lastRelease();
   // Inside the checkout, so that the compiler finds Node's types.
   const directory = await mkdtemp(join(last.directory, '../types-'));
   t.after(() => rm(directory, { recursive: true }));
