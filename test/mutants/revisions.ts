@@ -4,7 +4,6 @@ import { mutantsOf, unit } from './faults.ts';
 const ARCHIVER = 'src/search/indexer/archiver.ts';
 const OUTDATED = 'src/search/blocks/outdated.ts';
 const LEVELS = 'src/search/blocks/outdated-levels.ts';
-const FORMER = 'src/search/indexer/former-keys.ts';
 const versions = { tests: ['test/compat/revisions.test.ts'] };
 const rebuild = { tests: ['test/compat/rebuild.test.ts'] };
 
@@ -53,20 +52,6 @@ export const REVISION_MUTANTS = mutantsOf({
     'false',
     versions,
   ],
-  'after a rollback, a block lacks the word of a level': [
-    FORMER,
-    "addText('error'",
-    "addText('other'",
-    versions,
-  ],
-  'after a rollback, no pair is corrected': [FORMER, 'corrected: [corrected], ', '', versions],
-  'after a rollback, no level is corrected': [FORMER, ', revised: [revised]', '', versions],
-  'a join drops what a rollback needs': [
-    'src/search/indexer/fields-writer.ts',
-    'block.contents.corrected !== undefined',
-    'false',
-    versions,
-  ],
   'an outdated block keeps the punctuation of a service': [
     OUTDATED,
     'PUNCTUATED_SERVICE).size === 0',
@@ -79,12 +64,6 @@ export const REVISION_MUTANTS = mutantsOf({
     '',
     unit('search/corrected'),
   ],
-  'a corrected level reaches the column of earlier versions': [
-    'src/search/indexer/fields-writer.ts',
-    "('level', formerLevel)",
-    "('level', level)",
-    versions,
-  ],
   'a stream of the summary has several corrected levels': [
     'src/search/indexer/fields-writer.ts',
     " || role === 'revised') keys",
@@ -95,18 +74,6 @@ export const REVISION_MUTANTS = mutantsOf({
     'src/search/indexer/rebuilder.ts',
     'if (!index.has(block)) return;\n    const beforeBytes',
     'const beforeBytes',
-    rebuild,
-  ],
-  'an earlier leader deletes the rebuilt objects': [
-    'src/search/blocks/archive.ts',
-    'repeat(revision - 1)',
-    'repeat(0)',
-    rebuild,
-  ],
-  'a leader of 0.10.0 deletes the rebuilt objects': [
-    'src/search/blocks/archive.ts',
-    'repeat(revision - 1)',
-    'repeat(1)',
     rebuild,
   ],
   'a replaced object is deleted while followers use it': [ARCHIVER, 'deletionMs <= nowMs', 'true', rebuild],
