@@ -136,9 +136,8 @@ test('the largest records', async (t) => {
       settings: { 'min.compaction.lag.ms': null, 'max.compaction.lag.ms': '1' },
     });
     const isCompacted = async ({ api }: LoggerProcess) => {
-      const { headers, body } = await fetch(`${api}/api/v1/topics/${topic}/log?offset=0&limit=1`);
-      await body?.cancel();
-      return headers.has('log-gaps');
+      const answer = await fetch(`${api}/api/v1/topics/${topic}/log?offset=0&limit=1`);
+      return (await answer.text()).startsWith('{"offset":1,');
     };
     await eventually('the first record is gone', () => isCompacted(first), TIMEOUT_MS);
     await older.kill();

@@ -1,5 +1,5 @@
 // The format level of a data directory. It is durable before the first byte that needs it, and it never falls. A directory
-// at level 1 has no file.
+// at level 1 has no file. Stored data: neither has any directory of 0.1.0, whose level recovery finds in the log.
 
 import { crc32c } from '@node-rs/crc32';
 import { type Disk, isNoSpace } from '../disk/disk.ts';

@@ -189,7 +189,6 @@ export const SETTINGS: ReadonlyMap<string, SettingKind> = new Map(
     'otlp.format': honoured(oneOf('json', 'line'), 'json'),
     'retention.bytes': honoured(long(-LONG_MAX - 1n), '-1'),
     'retention.ms': honoured(long(-1n), String(7 * DAY_MS)),
-    // These need no format level of their own: a logger that does not know them keeps them, and only searches without them.
     'search.pattern': honoured(PATTERN, ''),
     'search.timezone': honoured(TIME_ZONE, ''),
     // Nor do these, which only the leader reads.
