@@ -63,13 +63,17 @@ async function run(t: TestContext, bucket: Bucket | null): Promise<void> {
   const checks = Object.entries(CHECKS).map(([name, make]) => [name, make(world)]);
   const form = IS_SHORT ? SHORT : LONG;
   const replay = `SEED=${SEED} npm run test:ninety-days --${IS_SHORT ? ' --short' : ''} --test-name-pattern='${t.name}'`;
+  let isUpgraded = false;
   for (const day of storyOf(form, new Random(SEED))) {
     const step = (name: string, work: () => Promise<void>): Promise<void> =>
       work().catch((cause) => {
         throw new Error(`Day ${day.number}, ${name}: ${cause.message}\nReplay it with: ${replay}`, { cause });
       });
     await step('its events', () => live(world, day, day.number === 0 ? 0 : form.stepDays));
-    for (const [name, check] of checks) await step(name, () => check(day));
+    isUpgraded ||= day.upgrades;
+    // The last release only leaves its data, in the log and in the table.
+    if (isUpgraded) for (const [name, check] of checks) await step(name, () => check(day));
+    else if (bucket !== null) await step('the export', () => world.installation.export());
     console.log(`${t.name}: day ${day.number} has passed, with ${world.model.lines.size} lines so far`);
   }
 }
