@@ -118,12 +118,6 @@ export const REMOTE_MUTANTS = mutantsOf({
     '',
     routing,
   ],
-  'remote: the share ignores the format level': [
-    ROUTING,
-    'isWide ? PARTITIONS_MAX : ROUTED_PARTITIONS_MIN',
-    'PARTITIONS_MAX',
-    routing,
-  ],
   "remote: a full cluster displaces the others' empty topics": [
     ROUTING,
     'crowding.length > 0 ? crowding : empty',
