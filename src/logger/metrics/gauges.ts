@@ -218,10 +218,10 @@ function groupGauges({ readEach }: Instruments, { groups }: GaugedParts): void {
 }
 
 function logGauges({ read, readEach }: Instruments, { log, replicated, disk, nowMs }: GaugedParts): void {
-  read('log_first_offset', 'Offset of the first record that is kept', () => log.first);
-  read('log_commit_offset', 'Records below this offset are committed', () => replicated.commit);
-  read('log_end_offset', 'Offset after the last record', () => log.end);
-  read('log_synced_offset', 'Records below this offset are on disk', () => log.syncedEnd);
+  read('log_first_offset', 'Log position of the first record that is kept', () => log.first);
+  read('log_commit_offset', 'Records below this log position are committed', () => replicated.commit);
+  read('log_end_offset', 'Log position after the last record', () => log.end);
+  read('log_synced_offset', 'Records below this log position are on disk', () => log.syncedEnd);
   read(
     'log_commit_stalled_seconds',
     'On the leader: how long records have waited without any commit; 0 if none waits',

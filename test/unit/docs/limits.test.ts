@@ -27,10 +27,7 @@ import {
   RESERVE_BYTES,
   UNWRITTEN_MAX_BYTES,
 } from '../../../src/limits.ts';
-import {
-  PARTITIONED_PRODUCERS_MAX,
-  PRODUCER_EXPIRY_MS,
-} from '../../../src/log/tables/producers.ts';
+import { PARTITIONED_PRODUCERS_MAX, PRODUCER_EXPIRY_MS } from '../../../src/log/tables/producers.ts';
 import { CATCH_UP_RATE } from '../../../src/logger/driver/log-time.ts';
 import { EPOCHS_MAX } from '../../../src/peers/limits.ts';
 import { DEFAULT_TIMINGS } from '../../../src/replica/index.ts';
