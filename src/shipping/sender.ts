@@ -2,6 +2,7 @@
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import type { Agent, IncomingMessage } from 'node:http';
+import { setDefaultAutoSelectFamilyAttemptTimeout } from 'node:net';
 import { isCertificateError, messageOf } from '../errors.ts';
 import { DISTANT_ATTEMPT_TIMEOUT_MS } from '../lib/addresses.ts';
 import { backoffMs, pause } from '../lib/backoff.ts';
@@ -53,11 +54,9 @@ export class Sender {
     const http = process.getBuiltinModule(endpoint.startsWith('https:') ? 'node:https' : 'node:http');
     const { Agent, request } = http as typeof import('node:https');
     this.#http = { request };
-    this.#agent = new Agent({
-      keepAlive: true,
-      autoSelectFamilyAttemptTimeout: DISTANT_ATTEMPT_TIMEOUT_MS,
-      proxyEnv: { HTTP_PROXY: proxy, HTTPS_PROXY: proxy },
-    });
+    // For the whole process, because Node.js 24 connects to a proxy without the agent's options.
+    setDefaultAutoSelectFamilyAttemptTimeout(DISTANT_ATTEMPT_TIMEOUT_MS);
+    this.#agent = new Agent({ keepAlive: true, proxyEnv: { HTTP_PROXY: proxy, HTTPS_PROXY: proxy } });
   }
 
   /** Whether the loggers have refused this topic's requests for so long that they are not merely slow. */

@@ -4,7 +4,11 @@ import { execFile } from 'node:child_process';
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { once } from 'node:events';
 import { createServer } from 'node:http';
-import { connect } from 'node:net';
+import {
+  connect,
+  getDefaultAutoSelectFamilyAttemptTimeout,
+  setDefaultAutoSelectFamilyAttemptTimeout,
+} from 'node:net';
 import { after, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
@@ -99,12 +103,18 @@ test('a refused connection is not repeated, and its error lists the addresses', 
   await assert.rejects(dial({ host: 'far.test', port }, null, t.signal), { message: BOTH_ADDRESSES });
 });
 
-test('the collector reaches a distant server', async (t) => {
-  const { url, acceptLate } = await silentServer(t);
-  const sender = new Sender({ settings: { endpoint: url }, headers: {} });
-  const sending = sender.sendOnce({ topic: 'pods', sender: 'one' }, { body: Buffer.alloc(1), count: 1 });
-  await Promise.all([assert.doesNotReject(sending), acceptLate()]);
-});
+for (const [what, settingsFor] of [
+  ['server', (url: string) => ({ endpoint: url })],
+  ['proxy', (url: string) => ({ endpoint: 'http://127.0.0.1:1', proxy: url })],
+] as const)
+  test(`the collector reaches a distant ${what}`, async (t) => {
+    const before = getDefaultAutoSelectFamilyAttemptTimeout();
+    t.after(() => setDefaultAutoSelectFamilyAttemptTimeout(before));
+    const { url, acceptLate } = await silentServer(t);
+    const sender = new Sender({ settings: settingsFor(url), headers: {} });
+    const sending = sender.sendOnce({ topic: 'pods', sender: 'one' }, { body: Buffer.alloc(1), count: 1 });
+    await Promise.all([assert.doesNotReject(sending), acceptLate()]);
+  });
 
 function bucketAt(t, url: string, onRequest = () => {}) {
   const { env } = process;
