@@ -1,4 +1,5 @@
 // How requests reach S3: the settings of AWS's client, the proxy, and the region of each bucket.
+import { setDefaultAutoSelectFamilyAttemptTimeout } from 'node:net';
 import { S3Client } from '@aws-sdk/client-s3';
 import { loadConfig, NODE_REGION_CONFIG_FILE_OPTIONS, NODE_REGION_CONFIG_OPTIONS } from '@smithy/core/config';
 import { NodeHttpHandler } from '@smithy/node-http-handler';
@@ -137,11 +138,9 @@ function handlerFor(proxy: string | null): NodeHttpHandler {
     proxyEnv: { HTTP_PROXY: proxy, HTTPS_PROXY: proxy },
     timeout: SILENCE_MS,
   };
-  const agent = {
-    maxSockets: SOCKETS_MAX,
-    autoSelectFamilyAttemptTimeout: DISTANT_ATTEMPT_TIMEOUT_MS,
-    ...proxied,
-  };
+  // For the whole thread, because Node.js 24 connects to a proxy without the agent's options.
+  setDefaultAutoSelectFamilyAttemptTimeout(DISTANT_ATTEMPT_TIMEOUT_MS);
+  const agent = { maxSockets: SOCKETS_MAX, ...proxied };
   return new NodeHttpHandler({
     connectionTimeout: SILENCE_MS,
     socketTimeout: SILENCE_MS,

@@ -7,6 +7,7 @@ import type { IncomingMessage } from 'node:http';
 import { Agent as HttpsAgent } from 'node:https';
 import Consul from 'consul';
 import { isCertificateError, messageOf } from '../errors.ts';
+import { NEAR_ATTEMPTS } from '../lib/addresses.ts';
 import { Deadline } from '../lib/deadline.ts';
 import { Agent as HttpAgent } from '../lib/node-http.ts';
 import { withoutUserInfo } from '../lib/text.ts';
@@ -51,7 +52,7 @@ interface ResponseError extends Error {
 }
 
 const quotedChars = 200;
-const AGENT = { keepAlive: true } as const;
+const AGENT = { keepAlive: true, ...NEAR_ATTEMPTS } as const;
 
 /** Settings that may change at run time, so they are read for each call. */
 export interface ConsulAccess {

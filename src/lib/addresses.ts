@@ -15,9 +15,10 @@ export interface KafkaAddresses {
 /**
  * For `autoSelectFamilyAttemptTimeout`. Node.js 24 abandons each address of a name but the last after 250 ms (nodejs/node#54359), which is
  * too soon for a distant server. This value also allows for a lost first packet, which is sent again after 1 s. But every dead address
- * delays a connection by as much, so connections on which a failover waits keep the 250 ms.
+ * delays a connection by as much, so connections on which a failover waits use `NEAR_ATTEMPTS`.
  */
 export const DISTANT_ATTEMPT_TIMEOUT_MS = 1500;
+export const NEAR_ATTEMPTS = { autoSelectFamilyAttemptTimeout: 250 } as const;
 
 /** Parses host:port or [ipv6]:port. Returns null for anything else. */
 export function parseHostPort(address: string): HostPort | null {

@@ -7,7 +7,7 @@ import { once } from 'node:events';
 import { connect, createServer, isIP, type LookupFunction, type Server, type Socket } from 'node:net';
 import type { TLSSocket, Server as TlsServer } from 'node:tls';
 import { messageOf } from '../errors.ts';
-import type { HostPort } from '../lib/addresses.ts';
+import { type HostPort, NEAR_ATTEMPTS } from '../lib/addresses.ts';
 import { Deadline } from '../lib/deadline.ts';
 import { CONNECT_TIMEOUT_MS, CONNECTIONS_MAX, HANDSHAKE_TIMEOUT_MS, RESOLVE_TIMEOUT_MS } from './limits.ts';
 import type { TlsMaterial } from './types.ts';
@@ -55,8 +55,8 @@ export function dial(
     };
     const socket: Socket =
       tls === null
-        ? connect({ host, port, lookup })
-        : nodeTls().connect({ host, port, lookup, ...TLS_OPTIONS, ...tls });
+        ? connect({ host, port, lookup, ...NEAR_ATTEMPTS })
+        : nodeTls().connect({ host, port, lookup, ...NEAR_ATTEMPTS, ...TLS_OPTIONS, ...tls });
     const limit = (timeoutMs: number, what: string): void => {
       deadline?.clear();
       deadline = new Deadline(timeoutMs, () =>

@@ -9,7 +9,7 @@ import {
   getDefaultAutoSelectFamilyAttemptTimeout,
   setDefaultAutoSelectFamilyAttemptTimeout,
 } from 'node:net';
-import { after, test } from 'node:test';
+import { after, afterEach, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { Worker } from 'node:worker_threads';
@@ -23,6 +23,8 @@ import { restoreLookup } from '../../support/far-name.js';
 import { programFile } from '../../support/programs.ts';
 
 after(restoreLookup);
+const nodesTimeoutMs = getDefaultAutoSelectFamilyAttemptTimeout();
+afterEach(() => setDefaultAutoSelectFamilyAttemptTimeout(nodesTimeoutMs));
 
 const SERVER = `
   const { parentPort, workerData } = require('node:worker_threads');
@@ -108,34 +110,47 @@ for (const [what, settingsFor] of [
   ['proxy', (url: string) => ({ endpoint: 'http://127.0.0.1:1', proxy: url })],
 ] as const)
   test(`the collector reaches a distant ${what}`, async (t) => {
-    const before = getDefaultAutoSelectFamilyAttemptTimeout();
-    t.after(() => setDefaultAutoSelectFamilyAttemptTimeout(before));
     const { url, acceptLate } = await silentServer(t);
     const sender = new Sender({ settings: settingsFor(url), headers: {} });
     const sending = sender.sendOnce({ topic: 'pods', sender: 'one' }, { body: Buffer.alloc(1), count: 1 });
     await Promise.all([assert.doesNotReject(sending), acceptLate()]);
   });
 
-function bucketAt(t, url: string, onRequest = () => {}) {
+function bucketAt(t, settings: object, onRequest = () => {}) {
   const { env } = process;
   const credentials = { AWS_ACCESS_KEY_ID: 'id', AWS_SECRET_ACCESS_KEY: 'unused-secret' };
-  process.env = { AWS_ENDPOINT_URL: url, AWS_REGION: 'far', ...credentials };
+  process.env = { ...settings, AWS_REGION: 'far', ...credentials };
   t.after(() => {
     process.env = env;
   });
   return s3Stores(t.signal, { request: onRequest, bytes() {} })('s3://logs/far');
 }
 
-test('the bucket client reaches a distant server at its first attempt', async (t) => {
+for (const [what, settingsFor] of [
+  ['server', (url: string) => ({ AWS_ENDPOINT_URL: url })],
+  ['proxy', (url: string) => ({ AWS_ENDPOINT_URL: 'http://pair.test:1', HTTP_PROXY: url })],
+] as const)
+  test(`the bucket client reaches a distant ${what} at its first attempt`, async (t) => {
+    const { url, acceptLate } = await silentServer(t);
+    const onRequest = t.mock.fn();
+    await Promise.all([bucketAt(t, settingsFor(url), onRequest).get('key'), acceptLate()]);
+    assert.equal(onRequest.mock.callCount(), 1);
+  });
+
+test('a peer still gets the short timeout after the bucket client has raised the default', async (t) => {
   const { url, acceptLate } = await silentServer(t);
-  const onRequest = t.mock.fn();
-  await Promise.all([bucketAt(t, url, onRequest).get('key'), acceptLate()]);
-  assert.equal(onRequest.mock.callCount(), 1);
+  await Promise.all([bucketAt(t, { AWS_ENDPOINT_URL: url }).get('key'), acceptLate()]);
+  assert.equal(getDefaultAutoSelectFamilyAttemptTimeout(), DISTANT_ATTEMPT_TIMEOUT_MS);
+  const silent = await silentServer(t);
+  const dialling = dial({ host: 'far.test', port: silent.port }, null, t.signal);
+  await Promise.all([assert.rejects(dialling, { message: BOTH_ADDRESSES }), silent.acceptLate()]);
 });
 
 test("the bucket client's error lists the addresses", async (t) => {
   const [port] = await freePorts(1);
-  await assert.rejects(bucketAt(t, `http://far.test:${port}`).get('key'), { message: BOTH_ADDRESSES });
+  await assert.rejects(bucketAt(t, { AWS_ENDPOINT_URL: `http://far.test:${port}` }).get('key'), {
+    message: BOTH_ADDRESSES,
+  });
 });
 
 test('dlog raises the attempt timeout for the connections that libraries open', async () => {
