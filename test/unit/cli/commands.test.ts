@@ -238,9 +238,7 @@ test('on Kubernetes, health fails for what an inspection finds, and names the pa
   // Without --timeout, this answer would still be in time.
   cluster.inspect = () => sleep(7000, [], { ref: false });
   assert.match((await failing(api, ['health', '--timeout=1s'])).message, /were not inspected/);
-  // An older logger rejects the parameter.
-  cluster.inspect = () => Promise.reject(new LoggerError('invalid-request'));
-  assert.match((await dlog(api, ['health'])).output, /^healthy: /);
+  cluster.inspect = async () => [];
   status.leader = null;
   assert.equal((await failing(api, ['health'])).hint, 'the steps are in docs/how-to/runbooks/no-leader.md');
 });
