@@ -111,7 +111,7 @@ export class DurableLog implements SharedLog {
     return headroomBytes > 0 && diskSpace.canSpare(headroomBytes);
   }
 
-  /** Whether records would still fit after a command. The first command of a log makes it keep a headroom. */
+  /** Whether records would still fit after a rollback. In 0.11.0, any command makes a log keep a headroom, and so does the raise. */
   get hasRoomToRaise(): boolean {
     const { content, diskSpace } = this.#parts;
     return diskSpace.canSpare(content.headroomWithTopicsBytes(diskSpace.capacityBytes));

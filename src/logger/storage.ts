@@ -132,7 +132,7 @@ export class Storage {
     ];
   }
 
-  /** Raises a new or older log if this logger leads. On a nearly full volume it waits, because the command would take space from records. */
+  /** Raises a new or older log if this logger leads. On a nearly full volume it waits, because 0.11.0 would then refuse records. */
   async raiseFormat(): Promise<void> {
     const { log, replicated } = this.#parts;
     if (replicated.role.kind === 'leader' && log.hasRoomToRaise) await this.appends.raiseFormat();

@@ -40,7 +40,7 @@ const FAULTS: Readonly<Record<string, readonly [file: string, find: string, repl
     'loggers on one disk use up its reserve': [SPACE, 'RECHECK_SHARE = 1 / 8', 'RECHECK_SHARE = 1 / 2', disk],
     'a log keeps no headroom before its first deletion': [
       CONTENT,
-      'this.tables.topics.isPlain ? 0',
+      'this.tables.topics.atEnd.hasOnlyDefaultTopic ? 0',
       '!this.tables.topics.guardsDeletion ? 0',
       full,
     ],

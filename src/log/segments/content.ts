@@ -67,7 +67,7 @@ export class Content {
    * offsets, so that it deletes later. A log without packs needs it too, because the deletion of a topic brings them.
    */
   headroomBytes(capacityBytes: number): number {
-    return this.tables.topics.isPlain ? 0 : this.headroomWithTopicsBytes(capacityBytes);
+    return this.tables.topics.atEnd.hasOnlyDefaultTopic ? 0 : this.headroomWithTopicsBytes(capacityBytes);
   }
 
   /** The same once the log has more than the records of the default topic. */

@@ -31,7 +31,7 @@ import {
   parseCommands,
   TOPIC_PARTITIONS_MAX,
 } from '../format/commands.ts';
-import { FORMAT } from '../format/levels.ts';
+import { FORMAT, FORMAT_MIN } from '../format/levels.ts';
 import { PACK_SHAPES } from '../format/pack-commands.ts';
 import { NO_SETTINGS, type TopicSettings } from '../format/topic-settings.ts';
 import type {
@@ -165,6 +165,12 @@ export class TopicTable implements TablesAt {
   /** True if all records up to here belong to the default topic, and no packs are awaited. */
   get isPlain(): boolean {
     return this.#others === 0 && !this.#packs.isIncomplete;
+  }
+
+  /** True if the log has only ever held the default topic, and perhaps the one command that raised its level. */
+  get hasOnlyDefaultTopic(): boolean {
+    const raises = this.#announced >= FORMAT_MIN ? 1 : 0;
+    return this.#others <= raises && !this.#packs.guardsDeletion;
   }
 
   copy(): TopicTable {

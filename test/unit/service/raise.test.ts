@@ -127,6 +127,31 @@ test('on a nearly full volume the raise waits and leaves the space to records, u
   assert.equal(log.tables.committed.format, FORMAT_MIN);
 });
 
+test('a raised log keeps no headroom until it has a topic or a group', async (t) => {
+  const offsets = [{ topic: 'test', offset: 0, leaderEpoch: -1, metadata: '' }];
+  const uses = [
+    ({ topics }) => topics.create('orders'),
+    ({ storage }) => storage.appends.command({ commitOffsets: { group: 'billing', offsets } }),
+  ];
+  for (const use of uses) {
+    const own = await leader(t, 8 * SEGMENT_BYTES);
+    await own.storage.raiseFormat();
+    while (own.log.sizeBytes < 6 * SEGMENT_BYTES) await own.write();
+    assert.deepEqual([own.log.format, own.log.headroomBytes], [FORMAT_MIN, 0]);
+    own.disk.capacityBytes *= 2;
+    await own.log.measureCapacity();
+    await use(own);
+    assert.equal(own.log.headroomBytes, 2 * SEGMENT_BYTES);
+  }
+});
+
+test('a log whose only command has created a topic keeps its headroom', async (t) => {
+  const { log, oldCommand, write } = await leader(t, 8 * SEGMENT_BYTES);
+  await oldCommand({ create: { name: 'orders', id: 'orders', number: 1 } });
+  while (log.sizeBytes < 2 * SEGMENT_BYTES) await write();
+  assert.equal(log.headroomBytes, 2 * SEGMENT_BYTES);
+});
+
 test('on a full volume, a deletion of records takes the raise along', async (t) => {
   const { log, storage, topics, write } = await leader(t, 8 * SEGMENT_BYTES);
   await assert.rejects(
