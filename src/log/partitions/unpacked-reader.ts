@@ -47,6 +47,8 @@ export class UnpackedReader {
   readonly #cache = new LRUCache<Segment, TopicRuns>({ max: RUNS_CACHE_MAX });
   /** The version of the content that the cache belongs to: a truncated segment gets other runs. */
   #version = 0;
+  /** The last result of `#sharedCopyOf`. It is not kept alive. */
+  #lastCopy: { readonly range: string; readonly bytes: WeakRef<Buffer> } | null = null;
 
   constructor(disk: Disk, directory: string, content: Content, reader: LogReader) {
     this.#disk = disk;
@@ -105,10 +107,27 @@ export class UnpackedReader {
       const from = first.logOffset + offset - first.offset;
       const recent = this.#recent(found, from, limits);
       // Batches in memory are shared, so they are copied. Those from the file belong to this read.
+      if (recent !== null && partition.number === DEFAULT_TOPIC) return this.#sharedCopyOf(recent, first);
       if (recent !== null) return renumbered(Buffer.concat(recent), first);
       const stored = await this.#stored(segment, found, from, limits);
       return renumbered(stored.length === 1 ? (stored[0] as Buffer) : Buffer.concat(stored), first);
     });
+  }
+
+  /**
+   * Batches of the default topic with their topic offsets. Consumers at its end read the same ones after each commit, so they share a copy.
+   * No caller changes them, because a plain log shares them too. `run` is the one that the first batch belongs to.
+   */
+  #sharedCopyOf(batches: readonly Buffer[], run: Run): Buffer[] {
+    const [first, last] = [batches[0], batches.at(-1)];
+    if (first === undefined || last === undefined) return [];
+    // After a truncation, the same log offsets hold other batches.
+    const range = `${this.#content.version} ${baseOffsetOf(first)} ${endOffsetOf(last)}`;
+    const known = this.#lastCopy?.range === range ? this.#lastCopy.bytes.deref() : undefined;
+    if (known !== undefined) return [known];
+    const bytes = Buffer.concat(batches);
+    this.#lastCopy = { range, bytes: new WeakRef(bytes) };
+    return renumbered(bytes, run);
   }
 
   /** Implements `StoredPartition.recentBytes`, for records that are not in packs. */

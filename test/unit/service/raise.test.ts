@@ -1,6 +1,7 @@
 // The raise of a new or older log to the format level that this version writes.
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
+import { encodeBatch, recordsOf, stampBatch } from '../../../src/batch/index.ts';
 import { GROUP_EXPIRY_MS } from '../../../src/groups/table.ts';
 import { realClock } from '../../../src/lib/clock.ts';
 import { DEFAULT_PLACE, encodeCommands, FORMAT, FORMAT_MIN } from '../../../src/log/index.ts';
@@ -73,6 +74,30 @@ test('a leader raises the level once, with no offset of a topic, and a follower 
     [log.format, log.tables.committed.format, log.end, offset],
     [FORMAT_MIN, FORMAT_MIN, 3, 1],
   );
+});
+
+test('readers of the default topic share one copy of its recent batches, but not after a truncation', async (t) => {
+  const { log, storage, state, write } = await leader(t);
+  await storage.raiseFormat();
+  await write();
+  const read = (offset: number) =>
+    log.partition(DEFAULT_PLACE).read(offset, { maxBytes: 1e6, below: log.end });
+  const shown = (batches: Buffer[]) =>
+    Array.from(recordsOf(batches), ({ offset, value }) => `${offset} ${value}`);
+  const appendUncommitted = (value: string) => {
+    const batch = encodeBatch([{ value: Buffer.from(value) }], { timestampMs: state.nowMs, producer: null });
+    stampBatch(batch, log.end, 1);
+    log.append([batch]);
+  };
+  appendUncommitted('lost');
+  const [[one], [other]] = await Promise.all([read(1), read(1)]);
+  assert.equal(one, other);
+  await log.truncate(2);
+  appendUncommitted('kept');
+  assert.deepEqual([shown([one]), shown(await read(1))], [['1 lost'], ['1 kept']]);
+  appendUncommitted('next');
+  assert.deepEqual(shown(await read(1)), ['1 kept', '2 next']);
+  assert.deepEqual(shown(await read(2)), ['2 next']);
 });
 
 test('the raise keeps groups that have been idle beyond their expiry, and the next command does not', async (t) => {
