@@ -89,7 +89,8 @@ describe('an install with the OpenTelemetry Collector', () => {
 
   step("can collect with the manual's DaemonSet instead", async () => {
     await stack.upgrade(['--set=collector.nodeSelector.chart-collector=nowhere', ...WAIT]);
-    const collectors = '--selector=app.kubernetes.io/component=collector';
+    // The pod that collects Events has the same component, but not the label of a DaemonSet's pods.
+    const collectors = '--selector=app.kubernetes.io/component=collector,pod-template-generation';
     await kubectl('wait', '--for=delete', 'pod', collectors, '--timeout=3m');
     await kubectl('create', 'configmap', 'otel-collector', `--from-file=${RECIPE}.yaml`);
     const manifest = await readFile(`${RECIPE}-daemonset.yaml`, 'utf8');
