@@ -153,14 +153,14 @@ export const REMOTE_MUTANTS = mutantsOf({
   ],
   'distant: the collector gives up on an address early': [
     'src/shipping/sender.ts',
-    ': DISTANT_ATTEMPT_TIMEOUT_MS',
-    ': 250',
+    'Timeout(DISTANT_ATTEMPT_TIMEOUT_MS)',
+    'Timeout(250)',
     distant,
   ],
   'distant: the bucket client gives up on an address early': [
     'src/bucket/s3-clients.ts',
-    ': DISTANT_ATTEMPT_TIMEOUT_MS',
-    ': 250',
+    'Timeout(DISTANT_ATTEMPT_TIMEOUT_MS)',
+    'Timeout(250)',
     distant,
   ],
 });
