@@ -136,6 +136,9 @@ Prefer \`--token-file\` or \`$DLOG_TOKEN\`, because \`--token\` is visible in th
 If the loggers use [Kubernetes for access control](api.md#access), \`--kube\` sends the token from your kubeconfig, but only to a release that has its ClusterRole. If dlog cannot use your token,
 it requests one for the release's administrator ServiceAccount. This happens, for example, with a client certificate, impersonation, or a token that only a proxy such as Rancher accepts.
 
+If the loggers use only tokens and you give none, \`--kube\` reads the administrator's token from [the generated Secret](../how-to/secure.md#generated-secrets) \`distributed-logger-generated-admin-token\`.
+That needs permission to get the Secret.
+
 ### In a pod
 
 \`kubectl exec POD -- dlog COMMAND\` needs no options, even with TLS and tokens, because dlog reads the container's environment variables.

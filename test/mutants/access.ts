@@ -170,6 +170,12 @@ export const ACCESS_MUTANTS = mutantsOf({
     'true',
     unit('cli/kube/login'),
   ],
+  'dlog sends any Secret that a pod names': [
+    'src/cli/kube/token-secret.ts',
+    'metadata?.labels?.[GENERATED_LABEL] !== name.slice(0, -NAME_SUFFIX.length)',
+    'false',
+    unit('cli/kube/token-secret'),
+  ],
   'an old list of namespaces hides topics': [LIVING, ' || !this.#lease.isValid', '', living],
   "a user's topic counts as a namespace that is gone": [LIVING, "namespaceOf(one) !== '' && ", '', living],
   'a new topic waits for the next list of namespaces': [

@@ -27,6 +27,7 @@ export interface ForwardedPod {
   readonly scheme?: 'HTTPS';
   readonly phase?: string;
   readonly loginAccount?: string;
+  readonly tokenSecret?: string;
   ready?: boolean;
 }
 
@@ -156,12 +157,16 @@ const podObject = ({
   phase = 'Running',
   ready = true,
   loginAccount,
+  tokenSecret,
 }: ForwardedPod) => ({
   metadata: {
     name,
     namespace: NAMESPACE,
     labels: { 'app.kubernetes.io/instance': release },
-    annotations: { 'distributed-logger/login-account': loginAccount },
+    annotations: {
+      'distributed-logger/login-account': loginAccount,
+      'distributed-logger/token-secret': tokenSecret,
+    },
   },
   spec: {
     subdomain: 'loggers',

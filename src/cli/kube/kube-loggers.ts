@@ -16,6 +16,7 @@ import { LOGIN_ANNOTATION, logIn, trustedNamespaces } from './login.ts';
 import { holdTo, type PinnedContext } from './pinned-context.ts';
 import { attachPlugin } from './plugin.ts';
 import { withRetries } from './retries.ts';
+import { generatedToken, SECRET_ANNOTATION } from './token-secret.ts';
 
 /** After this long without a new list of the pods, a connection goes to the pod that last had the address. */
 const LOOKUP_WAIT_MS = 3000;
@@ -32,7 +33,7 @@ export class KubeLoggers {
   #listing: Promise<void> | null = null;
   /** That of the loggers, and that of the kubeconfig's context. */
   readonly namespaces = { loggers: '', context: '' };
-  /** The client option `token`, after `logIn`; null if the loggers do not ask Kubernetes. */
+  /** The client option `token`, after `logIn`; null if the loggers' pods name no way to log in. */
   token: (() => string) | null = null;
   /** Called with an error that a retry cannot fix. */
   onRefused: (error: CliError) => void = () => {};
@@ -117,10 +118,15 @@ export class KubeLoggers {
   /** Rejects as `open`, and is closed then. `isRefused` tries a token on the loggers. */
   async logIn(signal: AbortSignal, isRefused = async (_token: string) => false): Promise<void> {
     const account = this.#pods.find(({ loginAccount }) => loginAccount)?.loginAccount;
-    if (!account) return;
+    const secret = this.#pods.find(({ tokenSecret }) => tokenSecret)?.tokenSecret;
     try {
-      const attempt = () => logIn(this.#api, account, isRefused, signal, this.#ended.signal);
-      this.token = await withRetries(attempt, signal);
+      if (account) {
+        const attempt = () => logIn(this.#api, account, isRefused, signal, this.#ended.signal);
+        this.token = await withRetries(attempt, signal);
+      } else if (secret) {
+        const token = await withRetries(() => generatedToken(this.#api, secret, signal), signal);
+        this.token = () => token;
+      }
     } catch (error) {
       await this.close();
       throw error;
@@ -208,6 +214,7 @@ export interface LoggerPod {
   readonly ip: string | null;
   readonly release: string | null;
   readonly loginAccount?: string | undefined;
+  readonly tokenSecret?: string | undefined;
   readonly ready: boolean;
   /** Base URL of the API, with a name that is stable for the StatefulSet. Only `KubeLoggers.dial` can resolve it. */
   readonly url: string;
@@ -247,6 +254,7 @@ function loggerPod({ metadata, spec, status }: V1Pod): LoggerPod | null {
     ip: status?.podIP ?? null,
     release: metadata?.labels?.[RELEASE_LABEL] ?? null,
     loginAccount: metadata?.annotations?.[LOGIN_ANNOTATION],
+    tokenSecret: metadata?.annotations?.[SECRET_ANNOTATION],
     ready: status?.conditions?.some((each) => each.type === 'Ready' && each.status === 'True') ?? false,
     url: `${scheme}://${host}:${port}`,
   };
