@@ -133,6 +133,9 @@ rules:
 Prefer \`--token-file\` or \`$DLOG_TOKEN\`, because \`--token\` is visible in the process list. The commands \`bench\` and \`load\` need the
 [roles](api.md#access) \`produce\` and \`read\`.
 
+Anyone who can create pods can give them a logger's labels. \`--kube\` therefore sends a token that you give only to a release that has its ClusterRole, or to loggers whose namespace you name.
+Name it with \`--release NAMESPACE/NAME\` or, in a command that does not search, with \`-n\`. The same applies to \`kafka forward\`, whose clients send their own tokens.
+
 If the loggers use [Kubernetes for access control](api.md#access), \`--kube\` sends the token from your kubeconfig, but only to a release that has its ClusterRole. If dlog cannot use your token,
 it requests one for the release's administrator ServiceAccount. This happens, for example, with a client certificate, impersonation, or a token that only a proxy such as Rancher accepts.
 

@@ -196,13 +196,15 @@ function kubeOptionsOf(given: GlobalOptions, { searches, followsKubectl }: Behav
     namespace: ofRelease ?? (namesOne ? given.namespace?.at(-1) : undefined),
     mayNamePods: searches && ofRelease === undefined,
     prefersTrusted: followsKubectl,
+    namesNamespace: ofRelease !== undefined || (!searches && given.namespace !== undefined),
   };
 }
 
 /** Conflicts that commander cannot express. */
 function conflictIn(command: Parent, given: GlobalOptions): string | null {
   const { consul, kube } = given;
-  if (given.selector && given.release)
+  // In a search, only NAMESPACE/NAME can name the loggers' namespace.
+  if (given.selector && given.release?.includes('/') === false)
     return "option '-l, --selector <labels>' cannot be used with option '--release <name>'";
   if (kube) return null;
   if (given.cluster !== undefined && !consul && !behaviourOf(command)?.choosesCluster)

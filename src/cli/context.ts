@@ -27,6 +27,8 @@ export interface Behaviour<Options = unknown, Values extends unknown[] = unknown
   readonly searches?: true;
   /** -n and -l always select pods, and --kube is the default. */
   readonly followsKubectl?: true;
+  /** Passes on the tokens of other programs. */
+  readonly relaysTokens?: true;
   /** Takes --cluster without --consul. */
   readonly choosesCluster?: true;
   /** Returns a usage error that commander cannot express, or null. */

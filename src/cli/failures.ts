@@ -29,6 +29,7 @@ export type CliCode =
   | 'kube-refused'
   | 'kube-no-loggers'
   | 'kube-several-releases'
+  | 'kube-untrusted'
   | 'failed';
 
 export class CliError extends Error {
@@ -225,6 +226,7 @@ export const HINTS: Readonly<Record<FailureCode, string>> = {
   'kube-no-loggers':
     'select the place with --release NAMESPACE/NAME and --context, or other labels with --selector; kubectl get pods -A -l app.kubernetes.io/name=distributed-logger finds loggers',
   'kube-several-releases': 'select one with --release NAMESPACE/NAME',
+  'kube-untrusted': 'name the loggers with --release NAMESPACE/NAME',
   failed: 'see dlog COMMAND --help',
 };
 

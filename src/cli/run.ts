@@ -126,7 +126,8 @@ async function openKube(invocation: Invocation, { signal }: Terminal, onHopeless
   const deadline = deadlineSignal(timeoutMs);
   try {
     const either = AbortSignal.any([signal, deadline]);
-    const loggers = await KubeLoggers.open(kube, either);
+    const sendsUsersToken = client.token !== undefined || behaviour.relaysTokens;
+    const loggers = await KubeLoggers.open({ ...kube, sendsUsersToken }, either);
     loggers.onRefused = onHopeless;
     if (client.token === undefined && behaviour.roles.length > 0)
       await loggers.logIn(either, (token) =>

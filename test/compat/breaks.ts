@@ -12,6 +12,7 @@ export interface Break {
 
 export const BREAKS: readonly Break[] = [
   { note: 'WebSocket append stream', lost: {} },
+  { note: '`kube-untrusted`', lost: {} },
   { note: 'level 9', lost: {} },
   { note: '`dlog raise-format`', lost: { 'dlog lines': /\braise-format\b/, dlog: /^dlog raise-format / } },
   { note: '`POST /api/v1/format`', lost: { routes: /^POST \/api\/v1\/format\b/ } },

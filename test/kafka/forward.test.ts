@@ -45,7 +45,7 @@ test('a client without TLS writes and reads loggers with TLS, through a kill of 
   const environment = { KUBECONFIG: join(directory, 'config'), DLOG_CA_FILE: join(directory, 'ca') };
   await writeFile(environment.KUBECONFIG, kubeConfig.exportConfig());
   await writeFile(environment.DLOG_CA_FILE, authority.ca);
-  const dlog = startCli(['kafka', 'forward', '--kube', '--port', '0', '--json'], environment);
+  const dlog = startCli(['kafka', 'forward', '--kube', '-n', 'logs', '--port', '0', '--json'], environment);
   t.after(() => dlog.interrupt());
   await eventually('it listens', async () => dlog.lines.length > 0 || dlog.code() !== null);
   assert.equal(dlog.code(), null, dlog.errors());

@@ -170,6 +170,12 @@ export const ACCESS_MUTANTS = mutantsOf({
     'true',
     unit('cli/kube/login'),
   ],
+  "dlog sends DLOG_TOKEN to any pod with a logger's labels": [
+    'src/cli/kube/kube-loggers.ts',
+    'options.sendsUsersToken && !options.namesNamespace',
+    'false',
+    unit('cli/kube/login'),
+  ],
   'dlog sends any Secret that a pod names': [
     'src/cli/kube/token-secret.ts',
     'metadata?.labels?.[GENERATED_LABEL] !== name.slice(0, -NAME_SUFFIX.length)',

@@ -31,7 +31,12 @@ export function addForwardCommand(kafka: Parent): void {
       )
       .option('--port <n>', 'local port; 0 picks a free port', wholeNumber(0, 65_535), KAFKA_PORT)
       .addHelpText('after', example('dlog kafka forward --kube --namespace logs')),
-    { act: forward, roles: [], check: ({ global }) => (global.kube ? null : 'kafka forward needs --kube') },
+    {
+      act: forward,
+      roles: [],
+      relaysTokens: true,
+      check: ({ global }) => (global.kube ? null : 'kafka forward needs --kube'),
+    },
   );
 }
 

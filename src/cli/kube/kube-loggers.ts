@@ -77,6 +77,8 @@ export class KubeLoggers {
       });
       runSignal = () => AbortSignal.any([loggers.#ended.signal, deadlineSignal(timeoutMs)]);
       await withRetries(() => loggers.#find(options, `context ${loggers.#context}`, signal), signal);
+      if (options.sendsUsersToken && !options.namesNamespace)
+        await withRetries(() => loggers.#checkTrusted(signal), signal);
     } catch (cause) {
       await loggers.close();
       if (!(cause instanceof ApiServerError)) throw cause;
@@ -113,6 +115,20 @@ export class KubeLoggers {
         `${context} has loggers in the namespaces ${trusted.sort().join(', ')}`,
       );
     await lookIn(trusted.length === 1 ? String(trusted) : own);
+  }
+
+  /** Rejects rather than turn to the trusted loggers: a token must not change which loggers a command acts on. */
+  async #checkTrusted(signal: AbortSignal): Promise<void> {
+    const { namespace, name } = this.release;
+    const trusted = await trustedNamespaces(this.#api, signal);
+    if (trusted.includes(namespace)) return;
+    const others =
+      trusted.length > 0 ? `. An administrator installed loggers in ${trusted.sort().join(', ')}` : '';
+    throw new CliError(
+      'kube-untrusted',
+      `no token was sent: anybody who can create pods in namespace ${namespace} could pose as its loggers`,
+      { hint: `if your loggers run there, add --release ${namespace}/${name ?? 'NAME'}${others}` },
+    );
   }
 
   /** Rejects as `open`, and is closed then. `isRefused` tries a token on the loggers. */
@@ -197,6 +213,10 @@ export interface KubeOptions
   readonly mayNamePods?: boolean | undefined;
   /** Loggers that an administrator installed win over those in the context's namespace. */
   readonly prefersTrusted?: boolean | undefined;
+  /** The user gave `namespace` as that of the loggers, and so trusts the pods there. */
+  readonly namesNamespace?: boolean | undefined;
+  /** The loggers get a token that dlog did not obtain for them, so they must be named, or installed by an administrator. */
+  readonly sendsUsersToken?: boolean | undefined;
   /** Replaces `context`. */
   readonly pinned?: PinnedContext;
 }

@@ -236,7 +236,7 @@ test('dlog mcp', async (t) => {
         exec: { command: process.execPath, args: ['-e', plugin] },
       }));
       await writeFile(join(directory, 'config'), config.exportConfig());
-      const args = ['--kube', '--kubeconfig', join(directory, 'config'), '--token', 'team'];
+      const args = ['--kube', '--kubeconfig', join(directory, 'config'), '--token', 'team', '-n', 'logs'];
       const agent = await connect(inner, args, { versionNegotiation: { mode: 'auto' } });
       assert.match(await agent.call('sources'), /^Error kube-no-loggers:/);
       kube.pods.push({ name: logger.id, ip: '10.0.0.1', port: Number(new URL(api).port) });
@@ -267,6 +267,8 @@ test('dlog mcp', async (t) => {
     await switchTo('staging');
     const agent = await connect(inner, ['--kube', '--kubeconfig', file, '--token', 'team']);
     const search = () => agent.call('search', { namespace: 'shop', limit: 1 });
+    assert.match(await search(), /^Error kube-untrusted:/);
+    staging.published.push('logs');
     const named = /^Cluster: context staging, namespace logs, release main$/m;
 
     await switchTo('production', { namespace: 'other' });

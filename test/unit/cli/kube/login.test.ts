@@ -89,3 +89,51 @@ test("a requested token names the kubeconfig's user, if the cluster tells it", a
     [['distributed-logger'], ['distributed-logger', 'distributed-logger/user:ada']],
   );
 });
+
+/** Loggers in the namespace logs, which anybody may have created there. `context` is the user's namespace. */
+async function withOwnToken(t, context = 'logs') {
+  const tokens = new Tokens([{ token: 'own', role: 'read' }]);
+  const api = await startApi(t, { access: { tokens: () => tokens, metricsNeedToken: false } });
+  api.logger.fill('one');
+  const double = await KubeForwardDouble.start(t);
+  double.pods.push({ name: 'demo-0', ip: '10.0.0.10', port: api.port });
+  const kubeconfig = await double.writeConfig(t, context);
+  function dlog(line, environment: object = { DLOG_TOKEN: 'own' }) {
+    const args = [...line.split(' '), '--kube', '--kubeconfig', kubeconfig];
+    return runInProcess(args, { environment }).done;
+  }
+  return { double, dlog };
+}
+
+const UNNAMED = ['tail', 'tail --release demo', 'tail -l app=logger', 'search', 'search -n logs', 'logs -A'];
+
+test("a user's token does not go to pods that merely have a logger's labels", async (t) => {
+  const { double, dlog } = await withOwnToken(t);
+  double.planted.push('logs');
+  for (const line of [...UNNAMED, 'page']) assert.equal((await dlog(line))?.code, 'kube-untrusted', line);
+  assert.equal((await dlog('tail --token own', {})).code, 'kube-untrusted');
+  // Its clients send their tokens.
+  assert.equal((await dlog('kafka forward --port 0', {})).code, 'kube-untrusted');
+  // The command must not turn to other loggers than it would use without a token.
+  double.published.push('central');
+  const { message, hint } = await dlog('tail');
+  assert.match(message, /pods in namespace logs/);
+  assert.match(hint, /--release logs\/demo.*installed loggers in central/);
+  assert.deepEqual(double.forwards, []);
+});
+
+test("a user's token does not go to the namespace whose lines are searched", async (t) => {
+  const { double, dlog } = await withOwnToken(t, 'shop');
+  double.published.push('central');
+  assert.equal((await dlog('search -n logs'))?.code, 'kube-untrusted');
+  assert.deepEqual(double.forwards, []);
+});
+
+test("a user's token goes to loggers that the user names, or that an administrator installed", async (t) => {
+  const { double, dlog } = await withOwnToken(t);
+  const named = ['tail -n logs', 'search --release logs/demo', 'logs -A --release logs/demo'];
+  for (const line of [...named, 'search --release logs/demo -l app=logger'])
+    assert.equal(await dlog(line), null, line);
+  double.published.push('logs');
+  for (const line of UNNAMED) assert.equal(await dlog(line), null, line);
+});
