@@ -31,13 +31,13 @@ export async function renderVersion(): Promise<Map<string, string>> {
 
 /** Every file of the kustomize base and its content. Paths are relative to the base. */
 export async function renderBase(): Promise<Map<string, string>> {
-  // No hooks, because only Helm runs the chart's test. No namespace, because the overlay sets it.
-  const output = await run(await findHelm(), ['template', 'distributed-logger', chart, '--no-hooks']);
+  // Only Helm runs the chart's test. No namespace, because the overlay sets it.
+  const output = await run(await findHelm(), ['template', 'distributed-logger', chart, '--skip-tests']);
   const files = new Map<string, string>();
   for (const document of output.split(/^---\n/m).filter((text) => text.trim() !== '')) {
     const [, path] = /^# Source: distributed-logger\/templates\/(.+)$/m.exec(document) ?? [];
     if (!path) throw new Error(`a document without its source:\n${document}`);
-    files.set(path, withoutHelm(document));
+    files.set(path, [files.get(path) ?? [], withoutHelm(document)].flat().join('---\n'));
   }
   const resources = [...files.keys()].sort();
   const kustomization = [
@@ -50,11 +50,12 @@ export async function renderBase(): Promise<Map<string, string>> {
   return files.set('kustomization.yaml', `${kustomization.join('\n')}\n`);
 }
 
-/** Removes the labels that mark an object as managed by Helm. */
+/** Removes the labels that mark an object as managed by Helm, and makes a hook an ordinary object. */
 const withoutHelm = (document: string): string =>
   document
     .replace(/^# Source: .*\n/, '')
     .replace(/^ +(helm\.sh\/chart|app\.kubernetes\.io\/managed-by): .*\n/gm, '')
+    .replace(/^ {2}annotations:\n( +helm\.sh\/hook.*\n)+/m, '')
     .replace(/\n*$/, '\n');
 
 export async function readBase(): Promise<Map<string, string>> {

@@ -5,35 +5,12 @@
 
 logger:
   replicas: 1
-  resources:
-    requests:
-      memory: 256Mi
 
 consul:
   replicas: 1
-  resources:
-    requests:
-      cpu: 50m
-      memory: 64Mi
 
 producer:
   enabled: false
 
-secrets:
-  generate: true
-
-api:
-  kubernetesAccess: true
-  audit: true
-
 collector:
   enabled: true
-  # If several Kubernetes clusters export to the same Parquet table, give each a different name.
-  clusterName: kubernetes
-  topicPerNamespace: true
-  multiline: true
-  events: true
-  # The highest priority below the system PriorityClasses of Kubernetes.
-  priority: 1000000000
-  mask:
-    presets: [passwords, tokens]

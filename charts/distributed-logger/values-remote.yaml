@@ -15,10 +15,5 @@ producer:
 
 collector:
   enabled: true
-  topicPerNamespace: true
-  multiline: true
-  events: true
-  # The highest priority below the system PriorityClasses of Kubernetes.
-  priority: 1000000000
-  mask:
-    presets: [passwords, tokens]
+  # There is no default: it must be the name that the central install has for this cluster.
+  clusterName: ""

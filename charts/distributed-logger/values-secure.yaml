@@ -1,7 +1,10 @@
-# Enables API tokens, TLS, Consul ACLs and NetworkPolicies, with Secrets that you provide:
+# Adds TLS for the API and NetworkPolicies, and uses your own Secrets instead of generated ones:
 #   helm install demo charts/distributed-logger --values charts/distributed-logger/values-secure.yaml
 # Create the Secrets first: docs/how-to/secure.md has the commands and explains each setting. All pods except the
 # collectors meet the restricted Pod Security Standard with or without this file.
+
+secrets:
+  generate: false
 
 api:
   tls:

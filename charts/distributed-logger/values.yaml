@@ -49,7 +49,7 @@ logger:
   apiUrl: ""
   # Minimum level of the logger's own log messages.
   logLevel: info
-  # Print each committed record to the stdout of the leader.
+  # Print each committed record to the stdout of the leader. If the API needs tokens, only the default topic is printed.
   printRecords: true
   # Maximum number of records per second that the leader prints. Records above the limit are summarized in one line that lists their offsets. 0: no limit.
   printRate: 100
@@ -60,7 +60,7 @@ logger:
   autoCreateTopics: false
   # Number of partitions of an automatically created topic, like num.partitions in Kafka.
   defaultPartitions: 1
-  # Maximum size of the log, in bytes or with a unit such as 6Gi. Above this size, the oldest segments (log files) are deleted. 0: keep everything; when the volume is full, appends fail with HTTP 507.
+  # Maximum size of the log, in bytes or with a unit such as 6Gi. Above this size, the oldest segments (log files) are deleted. Without a bucket, pod logs get at most two fifths of this size. 0: keep everything; when the volume is full, appends fail with HTTP 507.
   retentionBytes: 0
   # Maximum age of records, in milliseconds or with a unit such as 7d. A segment (log file) is deleted once its newest record is this old. 0: keep everything.
   retentionMs: 0
@@ -71,11 +71,11 @@ logger:
     size: 8Gi
     # StorageClass of the volumes. Empty: the cluster default.
     storageClass: ""
-  # Resource requests and limits. For pod logs, request 256Mi at 1 GB per day, and 250m and 384Mi at 10 GB per day. A memory request above the limit is lowered to the limit. There is no CPU limit, because the other loggers can mistake a throttled logger for a failed one.
+  # Resource requests and limits. The requests are enough for 1 GB of pod logs per day; for 10 GB, request 250m and 384Mi. A memory request above the limit is lowered to the limit. There is no CPU limit, because the other loggers can mistake a throttled logger for a failed one.
   resources:
     requests:
       cpu: 150m
-      memory: 192Mi
+      memory: 256Mi
     limits:
       memory: 512Mi
   # Seconds that a restarted logger must be ready before a rollout replaces the next logger. This gives its old address time to expire from cluster DNS. Kubernetes before 1.34 ignores this value.
@@ -115,24 +115,26 @@ logger:
     ipFamilyPolicy: ""
 
 secrets:
-  # Run a Job that generates the Secrets for api.tokens, peers.tls, consul and the collector, unless you specify your own. The API, replication and the bundled Consul then require credentials. This does not enable api.tls. Before you enable it for a running release, read docs/how-to/secure.md.
-  generate: false
+  # Run a Job that generates the Secrets for api.tokens, peers.tls, consul and the collector, unless you specify your own. The API, replication and the bundled Consul then require credentials. This does not enable api.tls. false: every pod can use whatever you do not protect with your own Secrets. To change it in a running release, follow docs/how-to/secure.md.
+  generate: true
 
 api:
-  # Accept Kubernetes tokens, and authorize them with Kubernetes RBAC. For example, the permission `get pods/log` in a namespace grants read access to the topic pods.NAMESPACE. Requires secrets.generate or api.tokens.
-  kubernetesAccess: false
-  # Keep an audit log of every search, denied request and change. The entries are printed, and stored in the topic __audit.
-  audit: false
+  # Let every client read, append and delete records without a token, including all collected pod logs. Replication and Consul stay closed.
+  open: false
+  # Accept Kubernetes tokens, and authorize them with Kubernetes RBAC. For example, the permission `get pods/log` in a namespace grants read access to the topic pods.NAMESPACE. It needs ClusterRoles, and an API that requires tokens. auto: on with collector.enabled, unless the API is open.
+  kubernetesAccess: auto
+  # Keep an audit log of every search, denied request and change. The entries are printed, and stored in the topic __audit. auto: on with collector.enabled, unless the API is open.
+  audit: auto
   tls:
     # Name of an existing kubernetes.io/tls Secret that includes ca.crt, as cert-manager creates it. Setting it enables HTTPS for the API. docs/how-to/secure.md lists the host names that the certificate needs. Empty: plain HTTP.
     secretName: ""
   tokens:
-    # Name of an existing Secret with bearer tokens for the API. Each key is a role (produce, read or operate), optionally with a suffix such as read.grafana, and contains one token per line. Empty: the API requires no token, unless secrets.generate is set.
+    # Name of an existing Secret with bearer tokens for the API. Each key is a role (produce, read or operate), optionally with a suffix such as read.grafana, and contains one token per line. Empty: only the generated tokens.
     secretName: ""
     # Also require a token with the read role for /metrics.
     forMetrics: false
     clientSecret:
-      # Name of a Secret with one token that has both the produce and read roles. The example producer and `helm test` use this token.
+      # Name of a Secret with one token that has both the produce and read roles. The example producer and `helm test` use this token. Empty: a generated token.
       name: ""
       # Key of the token in the Secret.
       key: token
@@ -165,8 +167,8 @@ bucket:
   historyMs: 86400000
   # Delete records from the bucket when they are older than this, in milliseconds or with a unit such as 30d. It does not apply to topics that have their own retention. 0: keep everything.
   retentionMs: 0
-  # When a cluster starts with empty volumes, restore the newest backup with the same cluster name from bucket.url. The cluster starts with an empty log only if there is no such backup. Enable this at the first install, and leave it enabled.
-  autoRestore: false
+  # When a cluster starts with empty volumes, restore the newest backup with the same cluster name from bucket.url. The cluster starts with an empty log only if there is no such backup.
+  autoRestore: true
   # URL of a specific backup to restore when a cluster starts with empty volumes. It takes precedence over bucket.autoRestore, and also provides the default for bucket.url. A cluster that already has a log ignores it.
   restoreFrom: ""
 
@@ -193,7 +195,7 @@ export:
 
 peers:
   tls:
-    # Name of an existing kubernetes.io/tls Secret that includes ca.crt. Setting it enables mutual TLS between the loggers, which then trust only this certificate authority. Empty: no encryption, unless secrets.generate is set.
+    # Name of an existing kubernetes.io/tls Secret that includes ca.crt. Setting it enables mutual TLS between the loggers, which then trust only this certificate authority. Empty: a generated certificate.
     secretName: ""
 
 leaderService:
@@ -287,14 +289,14 @@ producer:
   podLabels: {}
 
 collector:
-  # Run a collector on every node to collect the logs of all pods (see docs/how-to/collect-pod-logs.md). Its namespace must allow the privileged Pod Security Standard.
+  # Run a collector on every node to collect the logs of all pods (see docs/how-to/collect-pod-logs.md). This also turns on api.kubernetesAccess and api.audit. The collector's namespace must allow the privileged Pod Security Standard.
   enabled: false
   # Existing namespace in which to run the collector. Empty: the namespace of the release.
   namespace: ""
   # Topic for pod logs. The chart creates the topic, and sets its retention.bytes to fit the volumes unless you set that in logger.topics.
   topic: pods
   # Store the logs of each namespace, in a compact format, in a separate topic named TOPIC.NAMESPACE, where TOPIC is collector.topic. These topics share one size limit (the budget), and a burst of logs from one namespace can displace at most an eighth of it. Logs are kept for 30 days, unless you set a bucket, logger.retentionMs, or a longer retention on TOPIC. To change the budget or the retention, declare TOPIC.* in logger.topics.
-  topicPerNamespace: false
+  topicPerNamespace: true
   # Map from namespaces to the topics for their logs, such as {kube-system: system}. Use it for namespaces that need a different topic.
   namespaceTopics: {}
   # Collect only these namespaces, plus those in namespaceTopics. An asterisk matches any characters. Empty: all namespaces.
@@ -305,21 +307,21 @@ collector:
   excludeContainers: []
   # Drop each line that matches one of these regular expressions (RE2), such as GET /healthz.
   excludeLines: []
-  # Name of this Kubernetes cluster, which is added to each log line as the label cluster. Empty: no cluster label.
-  clusterName: ""
+  # Name of this Kubernetes cluster, which is added to each log line as the label cluster. If several clusters export to the same Parquet table, give each a different name. Empty: no cluster label.
+  clusterName: kubernetes
   # In a remote cluster, the URL of the central install, such as https://logs.example.com (see docs/how-to/several-clusters.md). Requires values-remote.yaml. Empty: send to the loggers of this release.
   endpoint: ""
   # URL of an HTTP proxy through which to reach collector.endpoint, such as http://proxy.example.com:3128. Empty: connect directly.
   proxy: ""
   # Join a stack trace from Java, Python, Go, Node.js or .NET with the preceding log line. The collector then holds the newest line of each pod in memory for a second, unless the line is JSON.
-  multiline: false
+  multiline: true
   # Pods whose lines are never joined, as NAMESPACE/POD. An asterisk matches any characters, as in shop/web-*.
   multilineExcludePods: []
   # Store Kubernetes Events and container failures together with the logs of their namespace and pod. This runs one additional pod.
-  events: false
+  events: true
   mask:
     # Built-in kinds of secrets to replace with *** before a line leaves its node: passwords, tokens.
-    presets: []
+    presets: [passwords, tokens]
     # Also mask the value of every field whose name ends with one of these strings, ignoring case. For example, iban masks iban=… and "iban": "…".
     fields: []
     # Also mask each match of these regular expressions (RE2).
@@ -333,7 +335,7 @@ collector:
   # Host directory that contains the actual log files when the container runtime is Docker, as on minikube and Docker Desktop. auto: /var/lib/docker/containers, unless hostPath is empty. Empty: use this if no node runs Docker.
   dockerPath: auto
   tokenSecret:
-    # Name of a Secret in the collector's namespace that contains a token with the produce role. Empty: use api.tokens.clientSecret.
+    # Name of a Secret in the collector's namespace that contains a token with the produce role. Empty: a generated token, or with secrets.generate=false, api.tokens.clientSecret.
     name: ""
     # Key of the token in the Secret.
     key: token
@@ -357,8 +359,8 @@ collector:
     - operator: Exists
   # Affinity of the collector pods. Empty: avoid Fargate and other virtual nodes.
   affinity: {}
-  # Priority value of a PriorityClass that the chart creates, so that a collector can be scheduled on a full node. 0: create no PriorityClass.
-  priority: 0
+  # Priority value of a PriorityClass that the chart creates, so that a collector can be scheduled on a full node. The default is the highest below the system PriorityClasses of Kubernetes. 0: create no PriorityClass.
+  priority: 1000000000
   # Name of an existing PriorityClass for the collector pods, to use instead of the one that collector.priority creates.
   priorityClassName: ""
   # Additional annotations for the collector pods.
@@ -387,7 +389,7 @@ alerts:
   exclude: []
   # Alert only on these kinds of problems: crash, kubernetes, requests, errors, silence. Empty: all kinds.
   kinds: []
-  # Up to 20 searches, such as {name: PaymentDeclined, query: '"card declined"', atLeast: 5, severity: critical}. A workload with at least atLeast matching lines within five minutes gets an alert with that name. atLeast is 1 by default, and severity is warning.
+  # Up to 20 searches, such as {name: PaymentDeclined, query: '"card declined"', atLeast: 5, severity: critical}. A workload with at least atLeast matching lines within five minutes gets an alert with that name. atLeast is 1 by default, and severity is warning. Requires alerts.alertmanagers.
   searches: []
   # Name the alerts by their kind and severity, such as WorkloadCrashing, so that a critical alert cannot inhibit the warnings of other workloads. If false, all are named WorkloadInTrouble.
   distinctNames: false
@@ -398,7 +400,7 @@ alerts:
   # Address of the web UI for the links in alerts, such as https://logs.example.com. Empty: the first host of the Ingress or the HTTPRoute; without one, you open the links with `dlog page`.
   externalUrl: ""
   tokenSecret:
-    # Name of a Secret with an API token for the sender. Give the token only the read role, and limit it to the topics of pod logs. Required if the API needs tokens, unless secrets.generate is set.
+    # Name of a Secret with an API token for the sender. Give the token only the read role, and limit it to the topics of pod logs. Empty: a generated token.
     name: ""
     # Key of the token in the Secret.
     key: token
@@ -415,7 +417,7 @@ alerts:
   basicAuthSecret:
     # Name of a Secret with the keys username and password, for basic authentication at Alertmanager. Empty: no basic authentication.
     name: ""
-  # Additional request headers for Alertmanager, such as {X-Scope-OrgID: shop} for Mimir. They appear in the pod's arguments, so they must not be secret.
+  # Additional request headers for Alertmanager, such as {X-Scope-OrgID: shop} for Mimir. Quote values that look like numbers. They appear in the pod's arguments, so they must not be secret.
   headers: {}
   # Resource requests and limits of the sender. Its pod uses the nodeSelector, tolerations and priorityClassName of the loggers.
   resources:
@@ -435,12 +437,12 @@ consul:
   # URLs of existing Consul servers or agents, such as http://host:8500. The loggers try them in turn.
   externalUrls: []
   tokenSecret:
-    # Name of a Secret with the Consul ACL token for the loggers. Empty: no token, unless secrets.generate is set.
+    # Name of a Secret with the Consul ACL token for the loggers. Empty: a generated token for the bundled Consul, and none for an external one.
     name: ""
     # Key of the token in the Secret. The bundled Consul also accepts tokens under this key followed by a dot and any suffix, such as token.next, so that you can rotate the token.
     key: token
   tls:
-    # Name of an existing kubernetes.io/tls Secret that includes ca.crt, for the bundled Consul. Setting it enables HTTPS for the loggers, and mutual TLS between the Consul servers. Empty: no encryption, unless secrets.generate is set.
+    # Name of an existing kubernetes.io/tls Secret that includes ca.crt, for the bundled Consul. Setting it enables HTTPS for the loggers, and mutual TLS between the Consul servers. Empty: a generated certificate.
     secretName: ""
     caSecret:
       # Name of a Secret with the CA certificate of an external Consul that has https:// URLs. Empty: the certificate authorities that Node.js trusts by default.
@@ -449,7 +451,7 @@ consul:
       key: ca.crt
   acl:
     managementSecret:
-      # Name of an existing Secret with the management token (a UUID) for the bundled Consul. Setting it enables ACLs. The chart then registers the token in consul.tokenSecret (also a UUID) with the policy that the loggers need. Empty: no ACLs, unless secrets.generate is set.
+      # Name of an existing Secret with the management token (a UUID) for the bundled Consul. Setting it enables ACLs. The chart then registers the token in consul.tokenSecret (also a UUID) with the policy that the loggers need. Empty: a generated token.
       name: ""
       # Key of the token in the Secret.
       key: token
@@ -462,7 +464,7 @@ consul:
         memory: 128Mi
   gossip:
     keySecret:
-      # Name of an existing Secret with the gossip encryption key (from `consul keygen`) for the bundled Consul. Empty: no encryption, unless secrets.generate is set.
+      # Name of an existing Secret with the gossip encryption key (from `consul keygen`) for the bundled Consul. Empty: a generated key.
       name: ""
       # Key in the Secret that holds the encryption key.
       key: key
@@ -483,8 +485,8 @@ consul:
   # Resource requests and limits.
   resources:
     requests:
-      cpu: 100m
-      memory: 128Mi
+      cpu: 50m
+      memory: 64Mi
     limits:
       memory: 512Mi
   # What to do when there are fewer nodes than Consul servers; see logger.topologySpread. If a shared node fails and Consul loses its majority, the current leader keeps accepting appends, but no failover is possible until the node is back.
@@ -546,12 +548,12 @@ monitoring:
   # Additional labels for the monitors, for a Prometheus that selects them by label.
   labels: {}
   tokenSecret:
-    # Name of a Secret with a token that has the read role, for Prometheus. Required with api.tokens.forMetrics.
+    # Name of a Secret with a token that has the read role, for Prometheus. It is used with api.tokens.forMetrics. Empty: a generated token.
     name: ""
     # Key of the token in the Secret.
     key: token
   consulTokenSecret:
-    # Name of a Secret with a token (a UUID) that Prometheus uses to scrape the bundled Consul. The chart registers the token in Consul. If consul.acl is configured and this token is missing, Consul is not monitored.
+    # Name of a Secret with a token (a UUID) that Prometheus uses to scrape the bundled Consul. The chart registers the token in Consul. Empty: a generated token. With secrets.generate=false and your own consul.acl, Consul is then not monitored.
     name: ""
     # Key of the token in the Secret.
     key: token

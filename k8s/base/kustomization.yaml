@@ -2,6 +2,8 @@
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:
+  - acl/configmap.yaml
+  - acl/deployment.yaml
   - consul/configmap.yaml
   - consul/poddisruptionbudget.yaml
   - consul/service.yaml
@@ -19,3 +21,5 @@ resources:
   - logger/statefulset.yaml
   - producer/deployment.yaml
   - producer/serviceaccount.yaml
+  - secrets/job.yaml
+  - secrets/rbac.yaml

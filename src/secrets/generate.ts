@@ -18,7 +18,7 @@ export interface SecretStore {
 }
 
 type Wanted = SecretName & {
-  /** For a token of the API: the files of the loggers' token directory that list it, each with the words that follow it. */
+  /** For a token of the API: the files of the loggers' token directory that list it, each with the words that follow it, line by line. */
   readonly grants?: Readonly<Record<string, string>>;
 } & (
     | { readonly kind: 'token' | 'gossip-key' }
@@ -27,8 +27,8 @@ type Wanted = SecretName & {
 
 export interface Plan {
   readonly secrets: readonly Wanted[];
-  /** The loggers' token directory. Each run derives it from the tokens and their grants. */
-  readonly directory: SecretName;
+  /** The loggers' token directory. Each run derives it from the tokens and their grants. An open API has none. */
+  readonly directory?: SecretName;
 }
 
 const GOSSIP_KEY_BYTES = 32;
@@ -53,9 +53,14 @@ export async function generateSecrets({ secrets, directory }: Plan, store: Secre
     if (existing === null) await store.create(wanted, data);
     for (const [file, limits] of Object.entries(wanted.grants ?? {})) {
       if (!data.token) throw new Error(`the Secret ${wanted.name} has no token: delete it to get a new one`);
-      files[file] = `${data.token.trim()} ${limits}`.trim();
+      const token = data.token.trim();
+      files[file] = limits
+        .split('\n')
+        .map((line) => `${token} ${line}`.trim())
+        .join('\n');
     }
   }
+  if (directory === undefined) return;
   const listed = await store.read(directory);
   if (listed === null) await store.create(directory, files);
   else if (!isDeepStrictEqual(listed, files)) await store.replace(directory, files);

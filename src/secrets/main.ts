@@ -1,16 +1,28 @@
-// The chart's Job for secrets.generate: `main.js PLAN LABELS`, both in JSON. Kubernetes repeats a failed run and ends a slow one.
+// The chart's Job for secrets.generate: `main.js PLAN LABELS CLOSING`, all in JSON. Kubernetes repeats a failed run and ends a slow one.
 import type { V1Secret } from '@kubernetes/client-node';
 import { ApiClient } from '../kubernetes/index.ts';
+import { type Closing, closingProblem } from './closing.ts';
 import { generateSecrets, type Plan, type SecretData } from './generate.ts';
 
 const HTTP_NOT_FOUND = 404;
+/** The Job does not repeat a run that ends with this code. */
+const EXIT_REFUSED = 78;
 
-const [plan, labels] = process.argv.slice(2).map((text) => JSON.parse(text)) as [
+const [plan, labels, closing] = process.argv.slice(2).map((text) => JSON.parse(text)) as [
   Plan,
   Record<string, string>,
+  Closing,
 ];
 const api = new ApiClient({ namespace: null, load: (kubeConfig) => kubeConfig.loadFromCluster() });
 const { core, clientNode } = await api.loaded();
+
+const problem = await closingProblem(closing, (selector) =>
+  api.listPods(new AbortController().signal, selector),
+);
+if (problem !== null) {
+  process.stderr.write(`${problem}\n`);
+  process.exit(EXIT_REFUSED);
+}
 
 const secretOf = (name: string, stringData: SecretData): V1Secret => ({
   metadata: { name, labels },

@@ -4,10 +4,17 @@ logger:
   priorityClassName: high-priority
   podLabels:
     team: platform
+  volumes:
+    - name: app-token
+      secret:
+        # The name begins with the full name of the release.
+        secretName: distributed-logger-generated-app-token
   extraContainers:
     - name: tail
       image: distributed-logger:0.12.0
-      args: [dist/cli/main.js, tail, --follow, --json]
+      args: [dist/cli/main.js, tail, --follow, --json, --token-file=/token/token]
+      volumeMounts:
+        - {name: app-token, mountPath: /token, readOnly: true}
       securityContext:
         allowPrivilegeEscalation: false
         readOnlyRootFilesystem: true

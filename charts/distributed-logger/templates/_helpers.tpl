@@ -18,10 +18,21 @@ The line of an object's metadata that names its namespace, so that `helm templat
 Without --namespace, Helm says "default". The line is then left to `kubectl --namespace` or Kustomize, unless a feature refers to that name.
 */}}
 {{- define "distributed-logger.namespace" -}}
-{{- $isReferredTo := or .Values.collector.enabled .Values.secrets.generate .Values.api.kubernetesAccess -}}
-{{- if or $isReferredTo (ne .Release.Namespace "default") }}
-  namespace: {{ quote .Release.Namespace }}
+{{- with include "distributed-logger.knownNamespace" . }}
+  namespace: {{ quote . }}
 {{- end -}}
+{{- end -}}
+
+{{/* Empty if the objects name no namespace. A pod must then take it from its own metadata. */}}
+{{- define "distributed-logger.knownNamespace" -}}
+{{- if or .Values.collector.enabled .Values.api.kubernetesAccess (ne .Release.Namespace "default") }}{{ .Release.Namespace }}{{ end -}}
+{{- end -}}
+
+{{- define "distributed-logger.podNamespaceEnv" -}}
+- name: POD_NAMESPACE
+  valueFrom:
+    fieldRef:
+      fieldPath: metadata.namespace
 {{- end -}}
 
 {{- define "distributed-logger.leaderServiceName" -}}

@@ -14,7 +14,7 @@ nothing runs, and its part may change.
 {{- end -}}
 {{- include "distributed-logger.checkRunningVersion" (list $ .) -}}
 {{- include "distributed-logger.checkVolume" (list . "logger" $.Values.logger) -}}
-{{- include "distributed-logger.checkAtOnce" (list . "peers.tls" "/secrets/peer-tls" $.Values.peers.tls.secretName) -}}
+{{- include "distributed-logger.checkAtOnce" (list $ . "logger") -}}
 {{- $cluster := include "distributed-logger.cluster" $ -}}
 {{- $before := (lookup "v1" "ConfigMap" $.Release.Namespace $fullname | dig "data" "DLOG_CLUSTER" $cluster) -}}
 {{- if ne $before $cluster -}}
@@ -28,8 +28,7 @@ nothing runs, and its part may change.
 {{- fail (printf "consul.replicas cannot go down from %v to %v: Consul would still count the removed servers in its majority. See docs/how-to/install.md" .spec.replicas $.Values.consul.replicas) -}}
 {{- end -}}
 {{- include "distributed-logger.checkVolume" (list . "consul" $.Values.consul) -}}
-{{- include "distributed-logger.checkAtOnce" (list . "consul.tls" "/secrets/tls" $.Values.consul.tls.secretName) -}}
-{{- include "distributed-logger.checkAtOnce" (list . "consul.gossip" "-encrypt=" $.Values.consul.gossip.keySecret.name) -}}
+{{- include "distributed-logger.checkAtOnce" (list $ . "consul") -}}
 {{- end -}}
 {{- end -}}
 {{- end -}}
@@ -48,11 +47,32 @@ nothing runs, and its part may change.
 {{- end -}}
 {{- end -}}
 
-{{/* For settings with which pods cannot talk to pods without them. Takes (list <StatefulSet> "values" "its mark in the pod" <whether it is wanted>). */}}
-{{- define "distributed-logger.checkAtOnce" -}}
-{{- if ne (contains (index . 2) (toJson (index . 0).spec.template)) (not (empty (index . 3))) -}}
-{{- fail (printf "%s must change in all pods at once: delete the StatefulSets first, see docs/how-to/secure.md. The volumes remain" (index . 1)) -}}
+{{/* The settings with which pods cannot talk to pods without them, as JSON. `mark` shows in a pod's spec that it has the setting. */}}
+{{- define "distributed-logger.atOnce" -}}
+{{- $settings := list (dict "role" "logger" "name" "peers.tls" "mark" "/secrets/peer-tls" "isWanted" (not (empty .Values.peers.tls.secretName))) -}}
+{{- if .Values.consul.enabled -}}
+{{- $settings = append $settings (dict "role" "consul" "name" "consul.tls" "mark" "/secrets/tls" "isWanted" (not (empty .Values.consul.tls.secretName))) -}}
+{{- $settings = append $settings (dict "role" "consul" "name" "consul.gossip" "mark" "-encrypt=" "isWanted" (not (empty .Values.consul.gossip.keySecret.name))) -}}
 {{- end -}}
+{{- toJson $settings -}}
+{{- end -}}
+
+{{/* Takes (list $ <StatefulSet> "role"). */}}
+{{- define "distributed-logger.checkAtOnce" -}}
+{{- $root := first . -}}
+{{- $pod := toJson (index . 1).spec.template -}}
+{{- range include "distributed-logger.atOnce" $root | fromJsonArray -}}
+{{- if and (eq .role (last $)) (ne (contains .mark $pod) .isWanted) -}}
+{{- if $root.Values.secrets.generate }}{{ fail (include "distributed-logger.closingAdvice" (list $root $root.Release.Namespace)) }}{{ end -}}
+{{- fail (printf "%s must change in all pods at once: delete the StatefulSets first, see docs/how-to/secure.md. The volumes remain" .name) -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}
+
+{{/* Takes (list $ "namespace, or a variable for it"). */}}
+{{- define "distributed-logger.closingAdvice" -}}
+{{- $fullname := include "distributed-logger.fullname" (first .) -}}
+this install runs without TLS between its pods, and a rolling update cannot turn that on. To close the install, run `kubectl --namespace {{ last . }} delete statefulset --cascade=foreground {{ $fullname }}{{ if (first .).Values.consul.enabled }} {{ $fullname }}-consul{{ end }}` and upgrade again. The records remain, appends pause until the new pods are ready, and clients then need a token unless you set api.open=true. To keep the install open, set secrets.generate=false. See docs/how-to/upgrade.md#close-an-open-install
 {{- end -}}
 
 {{/*

@@ -81,10 +81,10 @@ alone, as *.name-headless, is no name to Node. */}}
 {{- fail "monitoring.tokenSecret.name must be set: with api.tokens.forMetrics Prometheus needs a token" -}}
 {{- end -}}
 {{- if and $values.api.tokens.forMetrics (not $values.api.tokens.secretName) -}}
-{{- fail "api.tokens.forMetrics needs api.tokens.secretName" -}}
+{{- fail "api.tokens.forMetrics needs an API that requires tokens" -}}
 {{- end -}}
 {{- if and $values.api.kubernetesAccess (not $values.api.tokens.secretName) -}}
-{{- fail "api.kubernetesAccess needs secrets.generate or api.tokens.secretName: the release's own pods use tokens that need no API server" -}}
+{{- fail "api.kubernetesAccess needs an API that requires tokens, so remove api.open or secrets.generate=false, or set api.tokens.secretName. The release's own pods use tokens that need no API server" -}}
 {{- end -}}
 {{- if and $values.kafka.outside.type (not $values.kafka.enabled) -}}
 {{- fail "kafka.outside needs kafka.enabled" -}}

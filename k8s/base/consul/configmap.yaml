@@ -22,7 +22,21 @@ data:
       "reconnect_timeout": "876000h",
       "ui_config": { "enabled": true },
       "connect": { "enabled": false },
-      "ports": { "grpc": -1, "grpc_tls": -1, "serf_wan": -1 },
+      "addresses": { "http": "127.0.0.1" },
+      "ports": { "https": 8501, "grpc": -1, "grpc_tls": -1, "serf_wan": -1 },
+      "tls": {
+        "defaults": {
+          "ca_file": "/secrets/tls/ca.crt",
+          "cert_file": "/secrets/tls/tls.crt",
+          "key_file": "/secrets/tls/tls.key",
+          "verify_incoming": true,
+          "verify_outgoing": true
+        },
+        "internal_rpc": { "verify_server_hostname": true },
+        "https": { "verify_incoming": false }
+      },
+      "auto_reload_config": true,
+      "acl": { "enabled": true, "default_policy": "deny" },
       "disable_update_check": true
     }
   # Part of the checksum only if Prometheus scrapes it, so that other releases do not restart their servers.

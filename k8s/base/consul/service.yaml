@@ -17,10 +17,10 @@ spec:
     app.kubernetes.io/instance: distributed-logger
     app.kubernetes.io/component: consul
   ports:
-    - name: http
-      port: 8500
-      targetPort: http
-      appProtocol: http
+    - name: https
+      port: 8501
+      targetPort: https
+      appProtocol: https
     - name: server
       port: 8300
       targetPort: server

@@ -9,7 +9,7 @@ metadata:
     app.kubernetes.io/part-of: distributed-logger
     app.kubernetes.io/version: "0.12.0"
   annotations:
-    checksum/pod: 870be8da4f5f51cc91f5190d8d7678e370814b3586114b1759e200668cecbba1
+    checksum/pod: 4c0ca71a22ac09fdbdad5f7bd633b5d9976e72c10a5d16a7109e0c25ae091ed0
 spec:
   replicas: 3
   serviceName: distributed-logger-consul
@@ -28,7 +28,7 @@ spec:
         app.kubernetes.io/instance: distributed-logger
         app.kubernetes.io/component: consul
       annotations:
-        checksum/config: 587e1ba6463e7195408534c2fa16918872cfcbe9a75d30cfed4cc141152aa2aa
+        checksum/config: 52a8638bb8c628bab99011d0b11c94eb51a6c9dfa33ec778c6b4834b6a2936d7
         kubectl.kubernetes.io/default-container: consul
     spec:
       serviceAccountName: distributed-logger-consul
@@ -76,8 +76,8 @@ spec:
             limits:
               memory: 512Mi
             requests:
-              cpu: 100m
-              memory: 128Mi
+              cpu: 50m
+              memory: 64Mi
           securityContext:
             allowPrivilegeEscalation: false
             capabilities:
@@ -113,6 +113,9 @@ spec:
               done
               release=$POD_NAMESPACE/distributed-logger
               set -- "$@" "-node-meta=distributed-logger-release:$release"
+              token=`echo "agent recovery $CONSUL_HTTP_TOKEN" | sha256sum`
+              token=${token%% *}
+              set -- "$@" "-hcl=acl { tokens { agent_recovery = \"$token\" } }"
               agent() { curl --silent --fail --noproxy '*' --max-time 5 --max-filesize 1000000 --header "X-Consul-Token: $token" "$@"; }
               while sleep 5 && kill -0 ${$}; do
                 (
@@ -121,9 +124,9 @@ spec:
                   read -r id < /consul/data/node-id
                   api operator/raft/configuration --write-out ' %{http_code}' | grep -q -e "$id"'[^}]*"Voter":true' -e ' 403$'
                 ) && continue
-                for url in http://distributed-logger-consul-0.distributed-logger-consul:8500 http://distributed-logger-consul-1.distributed-logger-consul:8500 http://distributed-logger-consul-2.distributed-logger-consul:8500; do
+                for url in https://distributed-logger-consul-0.distributed-logger-consul.$POD_NAMESPACE.svc:8501 https://distributed-logger-consul-1.distributed-logger-consul.$POD_NAMESPACE.svc:8501 https://distributed-logger-consul-2.distributed-logger-consul.$POD_NAMESPACE.svc:8501; do
                   case $url in *"//$HOSTNAME."*) continue; esac
-                  peer=`agent --write-out ' %{remote_ip}' "$url/v1/agent/self"` || continue
+                  peer=`agent --cacert /secrets/tls/ca.crt --write-out ' %{remote_ip}' "$url/v1/agent/self"` || continue
                   case $peer in
                     *'"distributed-logger-release":"'"$release"'"'*) agent --request PUT "http://127.0.0.1:8500/v1/agent/join/${peer##* }"
                   esac
@@ -133,6 +136,10 @@ spec:
             - consul
           args:
             - -bind=$(POD_IP)
+            - -encrypt=$(CONSUL_GOSSIP_KEY)
+            # The first leader registers it as a token; the servers present it to each other.
+            - -hcl=acl { tokens { initial_management = "$(CONSUL_HTTP_TOKEN)" } }
+            - -hcl=acl { tokens { agent = "$(CONSUL_HTTP_TOKEN)" } }
           env:
             - name: POD_IP
               valueFrom:
@@ -142,9 +149,20 @@ spec:
               valueFrom:
                 fieldRef:
                   fieldPath: metadata.namespace
+            - name: CONSUL_GOSSIP_KEY
+              valueFrom:
+                secretKeyRef:
+                  name: distributed-logger-generated-consul-gossip
+                  key: key
+            # `consul` in the container presents it too, such as in the preStop hook.
+            - name: CONSUL_HTTP_TOKEN
+              valueFrom:
+                secretKeyRef:
+                  name: distributed-logger-generated-consul-management
+                  key: token
           ports:
-            - name: http
-              containerPort: 8500
+            - name: https
+              containerPort: 8501
             - name: server
               containerPort: 8300
             - name: serf-tcp
@@ -184,8 +202,8 @@ spec:
             limits:
               memory: 512Mi
             requests:
-              cpu: 100m
-              memory: 128Mi
+              cpu: 50m
+              memory: 64Mi
           securityContext:
             allowPrivilegeEscalation: false
             capabilities:
@@ -202,10 +220,17 @@ spec:
             - name: data
               subPath: tmp
               mountPath: /tmp
+            - name: tls
+              mountPath: /secrets/tls
+              readOnly: true
       volumes:
         - name: config
           configMap:
             name: distributed-logger-consul
+        - name: tls
+          secret:
+            secretName: distributed-logger-generated-consul-tls
+            defaultMode: 288 # r--r-----
   volumeClaimTemplates:
     -
       apiVersion: v1

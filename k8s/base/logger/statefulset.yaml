@@ -9,7 +9,7 @@ metadata:
     app.kubernetes.io/part-of: distributed-logger
     app.kubernetes.io/version: "0.12.0"
   annotations:
-    checksum/pod: 612d02f11d50744938ddfaae826b2af1ec295a9bb1180dca53c021277e0f6990
+    checksum/pod: f79b1d796010917d29bc3c1c79402f03ea29aa04fcfd2b3c003a6c3ec7744dee
 spec:
   replicas: 3
   serviceName: distributed-logger-headless
@@ -34,7 +34,8 @@ spec:
         distributed-logger/statefulset: distributed-logger
       annotations:
         kubectl.kubernetes.io/default-container: logger
-        checksum/config: d97e24040e6d508ef76ca1a5cb614bfbb4579e90faefca75c84a2085a3507c21
+        checksum/config: e49e1c7fa3675dab2672aa5723429f6b4295282ae6ee55c0920ef901dc972d3c
+        distributed-logger/token-secret: distributed-logger-generated-admin-token
     spec:
       serviceAccountName: distributed-logger
       automountServiceAccountToken: true
@@ -89,7 +90,9 @@ spec:
             - name: DLOG_ID
               value: $(DLOG_POD_NAME)
             - name: DLOG_PEER_ADDRESS
-              value: $(DLOG_POD_NAME).distributed-logger-headless:9090
+              value: $(DLOG_POD_NAME).distributed-logger-headless.$(DLOG_POD_NAMESPACE).svc:9090
+            - name: DLOG_CONSUL_URLS
+              value: https://distributed-logger-consul-0.distributed-logger-consul.$(DLOG_POD_NAMESPACE).svc:8501,https://distributed-logger-consul-1.distributed-logger-consul.$(DLOG_POD_NAMESPACE).svc:8501,https://distributed-logger-consul-2.distributed-logger-consul.$(DLOG_POD_NAMESPACE).svc:8501
           ports:
             - name: http
               containerPort: 8080
@@ -124,7 +127,7 @@ spec:
               memory: 512Mi
             requests:
               cpu: 150m
-              memory: 192Mi
+              memory: 256Mi
           securityContext:
             allowPrivilegeEscalation: false
             capabilities:
@@ -137,10 +140,46 @@ spec:
             - name: declared-topics
               mountPath: /topics
               readOnly: true
+            - name: api-tokens
+              mountPath: /secrets/api-tokens
+              readOnly: true
+            - name: peer-tls
+              mountPath: /secrets/peer-tls
+              readOnly: true
+            - name: consul-ca
+              mountPath: /secrets/consul-ca
+              readOnly: true
+            - name: consul-token
+              mountPath: /secrets/consul-token
+              readOnly: true
       volumes:
         - name: declared-topics
           configMap:
             name: distributed-logger-topics
+        - name: api-tokens
+          projected:
+            defaultMode: 288
+            sources:
+            - secret:
+                name: distributed-logger-generated-api-tokens
+        - name: peer-tls
+          secret:
+            defaultMode: 288
+            secretName: distributed-logger-generated-peer-tls
+        - name: consul-ca
+          secret:
+            defaultMode: 288
+            items:
+            - key: ca.crt
+              path: ca.crt
+            secretName: distributed-logger-generated-consul-tls
+        - name: consul-token
+          secret:
+            defaultMode: 288
+            items:
+            - key: token
+              path: token
+            secretName: distributed-logger-generated-consul-token
   volumeClaimTemplates:
     -
       apiVersion: v1

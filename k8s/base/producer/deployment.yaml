@@ -53,6 +53,8 @@ spec:
           env:
             - name: DLOG_TARGET
               value: http://distributed-logger-leader:8080
+            - name: DLOG_TOKEN_FILE
+              value: /secrets/token/token
             - name: DLOG_CLUSTER
               value: distributed-logger
             - name: DLOG_RATE
@@ -92,3 +94,15 @@ spec:
               drop:
               - ALL
             readOnlyRootFilesystem: true
+          volumeMounts:
+            - name: token
+              mountPath: /secrets/token
+              readOnly: true
+      volumes:
+        - name: token
+          secret:
+            secretName: distributed-logger-generated-client-token
+            defaultMode: 288 # r--r-----
+            items:
+              - key: token
+                path: token

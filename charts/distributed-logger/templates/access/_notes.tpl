@@ -4,12 +4,6 @@
 {{- $namespace := .Release.Namespace -}}
 {{- $pods := $values.networkPolicy.enabled | ternary "every pod that the NetworkPolicies admit (all, if the network ignores them)" "every pod" -}}
 {{- $outside := or $values.ingress.enabled $values.httpRoute.enabled $values.kafka.outside.type (ne $values.leaderService.type "ClusterIP") -}}
-{{- $printed := list -}}
-{{- if and $values.collector.enabled $values.logger.printRecords -}}
-{{- range include "distributed-logger.collectorTopics" . | fromJsonArray -}}
-{{- if not (and $values.api.kubernetesAccess (regexMatch `^pods(\.|$)` .)) }}{{ $printed = append $printed . }}{{ end -}}
-{{- end -}}
-{{- end -}}
 What is open, and to whom:
 {{ if not $values.api.tokens.secretName }}
 - The API{{ if $values.kafka.enabled }} and Kafka's port{{ end }}: {{ $pods }}{{ if $outside }} and clients outside the cluster{{ end }} can read, append and delete all records.
@@ -25,17 +19,17 @@ What is open, and to whom:
 {{- if and $values.consul.enabled (not (and $values.consul.acl.managementSecret.name $values.consul.tls.secretName $values.consul.gossip.keySecret.name)) }}
 - Consul: {{ $pods }} can disturb the election of the leader.
 {{- end }}
-{{- with $printed }}
-- The leader prints the collected lines of {{ join ", " . }}: whoever may run kubectl logs in {{ $namespace }} sees other namespaces' lines.
+{{- if $values.logger.printRecords }}
+- The leader prints {{ empty $values.api.tokens.secretName | ternary "all records" "the records of the default topic" }}: whoever may run kubectl logs in {{ $namespace }} sees them.
 {{- end }}
 {{- if $values.api.audit }}
-- The audit lines: whoever may run kubectl logs in {{ $namespace }} sees everybody's queries and the names of topics.
+- The audit lines: whoever may run kubectl logs in {{ $namespace }} sees the names of users and topics.
 {{- end }}
 - Whoever may read Secrets, or create or enter pods, in the namespace {{ $namespace }} can read all records{{ if $values.api.kubernetesAccess }} and all pods' logs{{ end }}. Use it for nothing else.
 {{- if and $values.api.kubernetesAccess $values.collector.enabled (eq $values.collector.topic "pods") }}
 - Whoever may run kubectl logs in {{ $values.collector.topicPerNamespace | ternary "a namespace can read its history" "all namespaces can read the collected lines" }}.
 {{- else if not $values.api.tokens.secretName }}
 
-values-pods.yaml, or secrets.generate alone, closes the ports: see docs/how-to/secure.md.
+To close the install, see docs/how-to/secure.md.
 {{- end }}
 {{- end -}}

@@ -23,8 +23,9 @@ is only for one server and one logger, which an upgrade interrupts anyway.
   imagePullPolicy: {{ .Values.image.pullPolicy }}
   args: [/acl/consul-acl.mjs]
   env:
+    {{- include "distributed-logger.podNamespaceEnv" . | nindent 4 }}
     - name: CONSUL_URLS
-      value: {{ $isSidecar | ternary "http://127.0.0.1:8500" (include "distributed-logger.consulUrls" .) | quote }}
+      value: {{ $isSidecar | ternary "http://127.0.0.1:8500" (include "distributed-logger.consulUrls" (list . "$(POD_NAMESPACE)")) | quote }}
     {{- if and .Values.consul.tls.secretName (not $isSidecar) }}
     - name: CONSUL_CA_FILE
       value: /secrets/consul-ca/ca.crt

@@ -1,4 +1,7 @@
 {{- include "distributed-logger.addDefaults" . -}}
+{{- if and .Values.alerts.searches (not .Values.alerts.alertmanagers) }}
+{{- fail "alerts.searches needs alerts.alertmanagers: without an Alertmanager, no alert is sent" }}
+{{- end }}
 {{- if .Values.alerts.alertmanagers }}
 {{- include "distributed-logger.validateAlerts" . }}
 {{- $secrets := include "distributed-logger.alertsSecrets" . | fromJson }}

@@ -117,10 +117,7 @@ spec:
                 fieldRef:
                   fieldPath: status.podIP
             {{- if $hasPeers }}
-            - name: POD_NAMESPACE
-              valueFrom:
-                fieldRef:
-                  fieldPath: metadata.namespace
+            {{- include "distributed-logger.podNamespaceEnv" . | nindent 12 }}
             {{- end }}
             {{- if $gossip.name }}
             - name: CONSUL_GOSSIP_KEY

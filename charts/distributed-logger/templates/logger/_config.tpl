@@ -5,7 +5,7 @@ DLOG_CLUSTER: {{ include "distributed-logger.cluster" . | quote }}
 DLOG_DATA_DIR: /data
 {{/* A fixed port, because a NetworkPolicy must name it. */ -}}
 DLOG_BEAT_PORT: "9091"
-DLOG_CONSUL_URLS: {{ include "distributed-logger.consulUrls" . | quote }}
+DLOG_CONSUL_URLS: {{ include "distributed-logger.consulUrls" (list . .Release.Namespace) | quote }}
 DLOG_KUBERNETES: "on"
 DLOG_POD_SELECTOR: {{ include "distributed-logger.podSelector" . | quote }}
 {{- if .Values.consul.enabled }}
@@ -31,13 +31,10 @@ DLOG_SEGMENT_SIZE_BYTES: {{ . | quote }}
 {{- end }}
 {{- with .Values.bucket }}
 {{- $url := include "distributed-logger.bucketUrl" $ }}
-{{- if and .autoRestore (not (or $url .restoreFrom)) }}{{ fail "bucket.autoRestore needs bucket.url" }}{{ end }}
 {{- if or $url .restoreFrom }}
 DLOG_BUCKET_URL: {{ $url | quote }}
 DLOG_RESTORE_FROM: {{ .restoreFrom | quote }}
-{{- if .autoRestore }}
-DLOG_AUTO_RESTORE: "true"
-{{- end }}
+DLOG_AUTO_RESTORE: {{ quote .autoRestore }}
 DLOG_BUCKET_BACKUP_MS: {{ include "distributed-logger.number" (list $ "bucket.backupMs" 100 86400000) | quote }}
 DLOG_BUCKET_HISTORY_MS: {{ include "distributed-logger.number" (list $ "bucket.historyMs" 1000 9007199254740991) | quote }}
 DLOG_BUCKET_RETENTION_MS: {{ include "distributed-logger.number" (list $ "bucket.retentionMs") | quote }}
@@ -131,17 +128,23 @@ the ones that run. Three where the number is unknown or 0: an empty logger that 
 */}}
 {{- define "distributed-logger.peers" -}}
 {{- $fullname := include "distributed-logger.fullname" . -}}
+{{- $domain := include "distributed-logger.peerDomain" (list . .Release.Namespace) -}}
+{{- /* A ConfigMap cannot refer to the pod's namespace, and a generated certificate has the short names too. */ -}}
+{{- if and (not (include "distributed-logger.knownNamespace" .)) (eq .Values.peers.tls.secretName (include "distributed-logger.generatedName" (list . "peer-tls"))) -}}
+{{- $domain = print $fullname "-headless" -}}
+{{- end -}}
 {{- $peers := list -}}
 {{- range $index := until (include "distributed-logger.replicas" . | int | default 3) -}}
 {{- $pod := printf "%s-%d" $fullname $index -}}
-{{- $peers = append $peers (printf "%s=%s.%s:9090" $pod $pod (include "distributed-logger.peerDomain" $)) -}}
+{{- $peers = append $peers (printf "%s=%s.%s:9090" $pod $pod $domain) -}}
 {{- end -}}
 {{- join "," $peers -}}
 {{- end -}}
 
-{{/* The domain of the loggers' own names. With TLS the long one, because Node does not accept a wildcard as short as *.name-headless. */}}
+{{/* The domain of the loggers' own names. With TLS the long one, because Node does not accept a wildcard as short as *.name-headless.
+Takes (list $ "namespace, or a variable for it"). */}}
 {{- define "distributed-logger.peerDomain" -}}
-{{ include "distributed-logger.fullname" . }}-headless{{ if .Values.peers.tls.secretName }}.{{ .Release.Namespace }}.svc{{ end }}
+{{ include "distributed-logger.fullname" (first .) }}-headless{{ if (first .).Values.peers.tls.secretName }}.{{ last . }}.svc{{ end }}
 {{- end -}}
 
 {{/* Includes the namespace, because releases with the same name in other namespaces may share an external Consul. */}}
@@ -160,21 +163,22 @@ the ones that run. Three where the number is unknown or 0: an empty logger that 
 {{- end -}}
 {{- end -}}
 
-{{/* The stable name of each Consul server, so that a logger can try the next one. */}}
+{{/* The stable name of each Consul server, so that a logger can try the next one. Takes (list $ "namespace, or a variable for it"). */}}
 {{- define "distributed-logger.consulUrls" -}}
-{{- if .Values.consul.enabled -}}
-{{- $service := printf "%s-consul" (include "distributed-logger.fullname" .) -}}
+{{- $consul := (first .).Values.consul -}}
+{{- if $consul.enabled -}}
+{{- $service := printf "%s-consul" (include "distributed-logger.fullname" (first .)) -}}
 {{- $urls := list -}}
-{{- range $index := until (int .Values.consul.replicas) -}}
-{{- if $.Values.consul.tls.secretName -}}
-{{- $urls = append $urls (printf "https://%s-%d.%s.%s.svc:8501" $service $index $service $.Release.Namespace) -}}
+{{- range $index := until (int $consul.replicas) -}}
+{{- if $consul.tls.secretName -}}
+{{- $urls = append $urls (printf "https://%s-%d.%s.%s.svc:8501" $service $index $service (last $)) -}}
 {{- else -}}
 {{- $urls = append $urls (printf "http://%s-%d.%s:8500" $service $index $service) -}}
 {{- end -}}
 {{- end -}}
 {{- join "," $urls -}}
 {{- else -}}
-{{- join "," .Values.consul.externalUrls -}}
+{{- join "," $consul.externalUrls -}}
 {{- end -}}
 {{- end -}}
 

@@ -15,7 +15,12 @@
 - name: DLOG_ID
   value: $(DLOG_POD_NAME)
 - name: DLOG_PEER_ADDRESS
-  value: $(DLOG_POD_NAME).{{ include "distributed-logger.peerDomain" . }}:9090
+  value: $(DLOG_POD_NAME).{{ include "distributed-logger.peerDomain" (list . "$(DLOG_POD_NAMESPACE)") }}:9090
+{{- if and .Values.consul.tls.secretName (not (include "distributed-logger.knownNamespace" .)) }}
+{{- /* Replaces the names in the ConfigMap, which assume the namespace "default". */}}
+- name: DLOG_CONSUL_URLS
+  value: {{ include "distributed-logger.consulUrls" (list . "$(DLOG_POD_NAMESPACE)") }}
+{{- end }}
 {{- with include "distributed-logger.apiUrl" . }}
 - name: DLOG_API_URL
   value: {{ . | quote }}
@@ -46,7 +51,7 @@ $(DLOG_POD_NAME).{{ include "distributed-logger.fullname" . }}-headless.$(DLOG_P
 {{- /* All keys, because a missing ca.crt must not prevent the pod from starting. */}}
 {{ include "distributed-logger.secretVolume" (list "api-tls" . list) }}
 {{- end }}
-{{- if .Values.secrets.generate }}
+{{- if .generatesTokens }}
 - name: api-tokens
   projected:
     defaultMode: 288 # r--r-----

@@ -47,6 +47,8 @@ spec:
         checksum/config: {{ include "distributed-logger.loggerConfig" . | sha256sum }}
         {{- if .Values.api.kubernetesAccess }}
         distributed-logger/login-account: {{ include "distributed-logger.fullname" . }}-admin
+        {{- else if .generatesTokens }}
+        distributed-logger/token-secret: {{ include "distributed-logger.generatedName" (list . "admin-token") }}
         {{- end }}
         {{- with .Values.logger.podAnnotations }}
         {{- toYaml . | nindent 8 }}

@@ -47,7 +47,7 @@
 {{- end -}}
 {{- range $name, $cluster := $values.remoteClusters -}}
 {{- if not $values.api.tokens.secretName -}}
-{{- fail "remoteClusters needs secrets.generate or api.tokens.secretName: without tokens, any sender could pass for any cluster" -}}
+{{- fail "remoteClusters needs an API that requires tokens, so remove api.open or secrets.generate=false. Without tokens, any sender could pass for any cluster" -}}
 {{- end -}}
 {{- if not (($cluster).tokenSecret).name -}}
 {{- fail (printf "remoteClusters.%s.tokenSecret.name must be set, unless secrets.generate creates the token" $name) -}}

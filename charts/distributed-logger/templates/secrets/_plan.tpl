@@ -13,15 +13,37 @@ tool. The templates see only their names.
 distributed-logger/generated-for: {{ include "distributed-logger.fullname" . }}
 {{- end -}}
 
-{{/* Names a generated Secret in each value that names none, and lists these Secrets in .generatedSecrets for src/secrets. */}}
+{{/* Names a generated Secret in each value that names none, and lists these Secrets in .generatedSecrets for src/secrets. Kubernetes
+replaces $(POD_NAMESPACE) in the Job's arguments. */}}
 {{- define "distributed-logger.planSecrets" -}}
 {{- $values := .Values -}}
 {{- $fullname := include "distributed-logger.fullname" . -}}
 {{- $_ := set . "generatedSecrets" list -}}
+{{- if .generatesTokens }}{{ include "distributed-logger.planTokens" . }}{{ end -}}
+{{- $peers := list (printf "*.%s-headless.$(POD_NAMESPACE).svc" $fullname) -}}
+{{- /* The register of a release that ran without TLS has the short names, and so may DLOG_PEERS. */ -}}
+{{- range until (int $values.logger.maxReplicas) }}{{ $peers = append $peers (printf "%s-%d.%s-headless" $fullname . $fullname) }}{{ end -}}
+{{- include "distributed-logger.planSecret" (list . "peer-tls" $values.peers.tls (dict "kind" "certificate" "hosts" $peers)) -}}
+{{- if $values.consul.enabled -}}
+{{- $servers := list "server.dc1.consul" (printf "*.%s-consul.$(POD_NAMESPACE).svc" $fullname) -}}
+{{- include "distributed-logger.planSecret" (list . "consul-tls" $values.consul.tls (dict "kind" "certificate" "hosts" $servers)) -}}
+{{- include "distributed-logger.planSecret" (list . "consul-gossip" $values.consul.gossip.keySecret (dict "kind" "gossip-key")) -}}
+{{- include "distributed-logger.planSecret" (list . "consul-management" $values.consul.acl.managementSecret (dict "kind" "token")) -}}
+{{- include "distributed-logger.planSecret" (list . "consul-token" $values.consul.tokenSecret (dict "kind" "token")) -}}
+{{- include "distributed-logger.planSecret" (list . "consul-metrics-token" $values.monitoring.consulTokenSecret (dict "kind" "token")) -}}
+{{- end -}}
+{{- end -}}
+
+{{- define "distributed-logger.planTokens" -}}
+{{- $values := .Values -}}
 {{- $_ := set $values.api.tokens "secretName" ($values.api.tokens.secretName | default (include "distributed-logger.generatedName" (list . "api-tokens"))) -}}
 {{- /* For dlog in a logger's pod. */ -}}
 {{- include "distributed-logger.planToken" (list . "admin" dict (list "produce" "read" "operate") "") -}}
 {{- include "distributed-logger.planToken" (list . "client" $values.api.tokens.clientSecret (list "produce" "read") (print "topics=" (include "distributed-logger.defaultTopic" .))) -}}
+{{- $lines := list -}}
+{{- /* A line of a token file names at most 100 topics. */ -}}
+{{- range include "distributed-logger.appTopics" . | fromJsonArray | chunk 100 }}{{ $lines = append $lines (print "topics=" (join "," .)) }}{{ end -}}
+{{- include "distributed-logger.planToken" (list . "app" dict (list "produce" "read") (join "\n" $lines)) -}}
 {{- if $values.api.kubernetesAccess -}}
 {{- include "distributed-logger.planToken" (list . "grafana-proxy" dict (list "proxy") "user-header=X-Grafana-User prefix=grafana:") -}}
 {{- else if $values.api.tokens.forMetrics -}}
@@ -38,6 +60,8 @@ distributed-logger/generated-for: {{ include "distributed-logger.fullname" . }}
 {{- include "distributed-logger.planToken" (list . "alerts" $values.alerts.tokenSecret (list "read") (print $topics ",remote-pods.* groups=chart-alerts")) -}}
 {{- end -}}
 {{- $readable = print $topics ",remote-pods.*" -}}
+{{- else -}}
+{{- include "distributed-logger.planToken" (list . "grafana" dict (list "read") (print "topics=" (include "distributed-logger.defaultTopic" .))) -}}
 {{- end -}}
 {{- range $name, $cluster := $values.remoteClusters -}}
 {{- $cluster = merge ($cluster | default dict) (dict "tokenSecret" dict) -}}
@@ -46,18 +70,30 @@ distributed-logger/generated-for: {{ include "distributed-logger.fullname" . }}
 {{- end -}}
 {{- /* A second token, so that the users of an existing data source do not gain the remote clusters by accident. */ -}}
 {{- if $values.remoteClusters }}{{ include "distributed-logger.planToken" (list . "grafana-all-clusters" dict (list "read") $readable) }}{{ end -}}
-{{- $peers := list (printf "*.%s-headless.%s.svc" $fullname .Release.Namespace) -}}
-{{- /* The register of a release that ran without TLS has the short names. */ -}}
-{{- range until (int $values.logger.maxReplicas) }}{{ $peers = append $peers (printf "%s-%d.%s-headless" $fullname . $fullname) }}{{ end -}}
-{{- include "distributed-logger.planSecret" (list . "peer-tls" $values.peers.tls (dict "kind" "certificate" "hosts" $peers)) -}}
-{{- if $values.consul.enabled -}}
-{{- $servers := list "server.dc1.consul" (printf "*.%s-consul.%s.svc" $fullname .Release.Namespace) -}}
-{{- include "distributed-logger.planSecret" (list . "consul-tls" $values.consul.tls (dict "kind" "certificate" "hosts" $servers)) -}}
-{{- include "distributed-logger.planSecret" (list . "consul-gossip" $values.consul.gossip.keySecret (dict "kind" "gossip-key")) -}}
-{{- include "distributed-logger.planSecret" (list . "consul-management" $values.consul.acl.managementSecret (dict "kind" "token")) -}}
-{{- include "distributed-logger.planSecret" (list . "consul-token" $values.consul.tokenSecret (dict "kind" "token")) -}}
-{{- include "distributed-logger.planSecret" (list . "consul-metrics-token" $values.monitoring.consulTokenSecret (dict "kind" "token")) -}}
 {{- end -}}
+
+{{/*
+The topics of the token for users' programs, as JSON: the default topic and the declared ones. logger.topics also sets the retention of
+collected lines and of the audit, which that token must not open. A token file has at most 64 KiB, and the Job's plan, which lists these
+twice, at most 128 KiB. So the list ends at 40,000 characters or 1,000 topics.
+*/}}
+{{- define "distributed-logger.appTopics" -}}
+{{- $guarded := concat (list "pods" "remote-pods" "__audit") (include "distributed-logger.collectorTopics" . | fromJsonArray) -}}
+{{- $names := list (include "distributed-logger.defaultTopic" .) -}}
+{{- $size := 0 -}}
+{{- range .Values.logger.topics -}}
+{{- $name := (ternary . (dict "name" .) (kindIs "map" .)).name -}}
+{{- $isGuarded := false -}}
+{{- range $guarded -}}
+{{- $isCovered := and (hasSuffix "*" $name) (hasPrefix (trimSuffix "*" $name) .) -}}
+{{- if or $isCovered (hasPrefix (print . ".") (print $name ".")) }}{{ $isGuarded = true }}{{ end -}}
+{{- end -}}
+{{- if not (or $isGuarded (eq $name (first $names))) -}}
+{{- $size = add $size (len $name) 1 -}}
+{{- if and (le $size 40000) (lt (len $names) 1000) }}{{ $names = append $names $name }}{{ end -}}
+{{- end -}}
+{{- end -}}
+{{- toJson $names -}}
 {{- end -}}
 
 {{/* A token of the API. Takes (list $ "holder" <the value that names its Secret> <roles> "limits"). */}}
@@ -65,7 +101,8 @@ distributed-logger/generated-for: {{ include "distributed-logger.fullname" . }}
 {{- $holder := index . 1 -}}
 {{- $secret := dict "kind" "token" "grants" dict -}}
 {{- range index . 3 }}{{ $_ := set $secret.grants (printf "%s.chart-%s" . $holder) (last $) }}{{ end -}}
-{{- if eq $holder "collector" }}{{ $_ := set $secret "namespace" (include "distributed-logger.collectorNamespace" (first .)) }}{{ end -}}
+{{- $namespace := include "distributed-logger.collectorNamespace" (first .) -}}
+{{- if and (eq $holder "collector") (ne $namespace (first .).Release.Namespace) }}{{ $_ := set $secret "namespace" $namespace }}{{ end -}}
 {{- include "distributed-logger.planSecret" (list (first .) (print $holder "-token") (index . 2) $secret) -}}
 {{- end -}}
 
@@ -79,7 +116,7 @@ distributed-logger/generated-for: {{ include "distributed-logger.fullname" . }}
 {{- if eq (get $value $field | default $name) $name -}}
 {{- $_ := set $value $field $name -}}
 {{- with get (dict "token" "token" "gossip-key" "key") $kind }}{{ $_ := set $value "key" . }}{{ end -}}
-{{- $_ := set $root "generatedSecrets" (append $root.generatedSecrets (merge (last .) (dict "name" $name "namespace" $root.Release.Namespace))) -}}
+{{- $_ := set $root "generatedSecrets" (append $root.generatedSecrets (merge (last .) (dict "name" $name "namespace" "$(POD_NAMESPACE)"))) -}}
 {{- end -}}
 {{- end -}}
 

@@ -1,6 +1,16 @@
 {{- include "distributed-logger.addDefaults" . -}}
-{{- if .Values.secrets.generate }}
-{{- $directory := dict "namespace" .Release.Namespace "name" (include "distributed-logger.generatedName" (list . "api-tokens")) }}
+{{- if .generatedSecrets }}
+{{- $plan := dict "secrets" .generatedSecrets }}
+{{- if .generatesTokens }}
+{{- $_ := set $plan "directory" (dict "namespace" "$(POD_NAMESPACE)" "name" (include "distributed-logger.generatedName" (list . "api-tokens"))) }}
+{{- end }}
+{{- /* Argo CD cannot run the checks of _running.tpl, so the Job repeats this one. */}}
+{{- $marks := list }}
+{{- range include "distributed-logger.atOnce" . | fromJsonArray }}
+{{- $selector := include "distributed-logger.podSelector" $ | replace "component=logger" (print "component=" .role) }}
+{{- if .isWanted }}{{ $marks = append $marks (dict "selector" $selector "mark" .mark) }}{{ end }}
+{{- end }}
+{{- $closing := dict "marks" $marks "advice" (include "distributed-logger.closingAdvice" (list . "$(POD_NAMESPACE)")) }}
 apiVersion: batch/v1
 kind: Job
 metadata:
@@ -8,6 +18,11 @@ metadata:
   {{- include "distributed-logger.namespace" $ }}
 spec:
   activeDeadlineSeconds: 600
+  podFailurePolicy:
+    rules:
+      # The Job has refused to close a running install, and another attempt would do the same.
+      - action: FailJob
+        onExitCodes: {operator: In, values: [78]}
   # For tools that apply a hook as an ordinary object: a Job cannot be changed.
   ttlSecondsAfterFinished: 600
   template:
@@ -28,8 +43,12 @@ spec:
           imagePullPolicy: {{ .Values.image.pullPolicy }}
           command: [node, dist/secrets/main.js]
           args:
-            - {{ dict "secrets" .generatedSecrets "directory" $directory | toJson | squote }}
+            - {{ toJson $plan | squote }}
             - {{ include "distributed-logger.generatedLabel" . | fromYaml | toJson | squote }}
+            - {{ toJson $closing | squote }}
+          env:
+            {{- include "distributed-logger.podNamespaceEnv" . | nindent 12 }}
+          terminationMessagePolicy: FallbackToLogsOnError
           resources:
             {{- toYaml .Values.producer.resources | nindent 12 }}
           securityContext:

@@ -1,5 +1,5 @@
 {{- include "distributed-logger.addDefaults" . -}}
-{{- if .Values.secrets.generate }}
+{{- if .generatedSecrets }}
 {{- $account := printf "%s-secrets" (include "distributed-logger.fullname" .) }}
 {{- $byNamespace := dict }}
 {{- range .generatedSecrets }}{{ $_ := set $byNamespace .namespace (append (get $byNamespace .namespace | default list) .name) }}{{ end }}
@@ -9,12 +9,14 @@ metadata:
   {{- include "distributed-logger.secretsHook" (list . -2) | nindent 2 }}
   {{- include "distributed-logger.namespace" $ }}
 {{- range $namespace, $names := $byNamespace }}
+{{- $isOwn := eq $namespace "$(POD_NAMESPACE)" }}
+{{- $line := $isOwn | ternary (include "distributed-logger.namespace" $) (printf "\n  namespace: %q" $namespace) }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
   {{- include "distributed-logger.secretsHook" (list $ -2) | nindent 2 }}
-  namespace: {{ quote $namespace }}
+  {{- $line }}
 rules:
   # Kubernetes cannot limit a creation to some names.
   - apiGroups: [""]
@@ -24,7 +26,12 @@ rules:
     resources: [secrets]
     resourceNames: {{ toJson $names }}
     verbs: [get]
-  {{- if eq $namespace $.Release.Namespace }}
+  {{- if $isOwn }}
+  - apiGroups: [""]
+    resources: [pods]
+    verbs: [list]
+  {{- end }}
+  {{- if and $isOwn $.generatesTokens }}
   - apiGroups: [""]
     resources: [secrets]
     resourceNames: [{{ include "distributed-logger.generatedName" (list $ "api-tokens") }}]
@@ -35,7 +42,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
   {{- include "distributed-logger.secretsHook" (list $ -1) | nindent 2 }}
-  namespace: {{ quote $namespace }}
+  {{- $line }}
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -43,6 +50,8 @@ roleRef:
 subjects:
   - kind: ServiceAccount
     name: {{ $account }}
-    namespace: {{ quote $.Release.Namespace }}
+    {{- with include "distributed-logger.knownNamespace" $ }}
+    namespace: {{ quote . }}
+    {{- end }}
 {{- end }}
 {{- end }}

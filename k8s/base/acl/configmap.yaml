@@ -1,0 +1,169 @@
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: distributed-logger-acl
+  labels:
+    app.kubernetes.io/name: distributed-logger
+    app.kubernetes.io/instance: distributed-logger
+    app.kubernetes.io/component: acl
+    app.kubernetes.io/part-of: distributed-logger
+    app.kubernetes.io/version: "0.12.0"
+data:
+  consul-acl.mjs: |
+    // Maintains Consul's ACLs for the chart: for each grant a policy, and a token with that policy for each secret in a directory. Every few
+    // seconds it compares what exists with what is wanted and corrects the difference. That covers a Consul that has not started yet, one
+    // that lost its data, and a replaced secret. A token whose secret was removed is deleted only after a while, because the loggers see the
+    // new secret later than this program.
+    import { createHash } from 'node:crypto';
+    import { readdirSync, readFileSync } from 'node:fs';
+    import { createServer } from 'node:http';
+    import { join } from 'node:path';
+    import { setTimeout as sleep } from 'node:timers/promises';
+    
+    const { CONSUL_URLS, CONSUL_CA_FILE, MANAGEMENT_TOKEN_FILE } = process.env;
+    /** For each grant: the name of its policy, the file with the rules, the directory with the secrets, and their key there. */
+    const grants = JSON.parse(process.env.GRANTS);
+    const port = Number(process.env.PORT ?? 8082);
+    const everyMs = Number(process.env.EVERY_MS ?? 5_000);
+    const retireMs = Number(process.env.RETIRE_MS ?? 600_000);
+    const callMs = 5_000;
+    const description = 'created from a Secret for the loggers';
+    const uuid = /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/i;
+    
+    const read = (file) => readFileSync(file, 'utf8').trim();
+    
+    /** Sends a request to the first server that answers. Returns null for 404. */
+    async function consul(method, path, body) {
+      const failures = [];
+      for (const url of CONSUL_URLS.split(',')) {
+        try {
+          const answer = await call(`${url}/v1/acl/${path}`, method, body);
+          if (answer.status < 500) return judged(answer, method, path);
+          failures.push(`${url}: ${answer.status} ${answer.text.trim()}`);
+        } catch (error) {
+          if (error.refused) throw error;
+          failures.push(`${url}: ${error.message}`);
+        }
+      }
+      throw new Error(`no Consul server answers ${method} ${path}: ${failures.join('; ')}`);
+    }
+    
+    function judged({ status, text }, method, path) {
+      if (status === 404) return null;
+      if (status === 200) return JSON.parse(text);
+      throw Object.assign(new Error(`${method} ${path}: ${status} ${text.trim()}`), { refused: true });
+    }
+    
+    /** Not `fetch`, which accepts no certificate authority. This one is read for each request, because it may have been renewed. */
+    async function call(url, method, body) {
+      const { request } = await import(url.startsWith('https:') ? 'node:https' : 'node:http');
+      const ca = CONSUL_CA_FILE ? { ca: readFileSync(CONSUL_CA_FILE) } : {};
+      const headers = { 'x-consul-token': read(MANAGEMENT_TOKEN_FILE) };
+      return new Promise((resolve, reject) => {
+        const options = { method, headers, ...ca, agent: false, signal: AbortSignal.timeout(callMs) };
+        const outgoing = request(url, options, (incoming) => {
+          let text = '';
+          incoming.setEncoding('utf8');
+          incoming.on('data', (chunk) => {
+            text += chunk;
+          });
+          incoming.on('end', () => resolve({ status: incoming.statusCode, text }));
+          incoming.on('error', reject);
+        });
+        outgoing.on('error', reject);
+        outgoing.end(body === undefined ? undefined : JSON.stringify(body));
+      });
+    }
+    
+    /** The wanted secrets: the one under the key itself, and those under keys such as `token.next`. */
+    function wantedSecrets({ tokens, key }) {
+      const names = readdirSync(tokens).filter((name) => name === key || name.startsWith(`${key}.`));
+      if (!names.includes(key)) throw new Error(`there is no ${key} in ${tokens}`);
+      return names.map((name) => {
+        const secret = read(join(tokens, name));
+        if (!uuid.test(secret)) throw new Error(`${name} is not a UUID, as Consul tokens must be`);
+        return secret;
+      });
+    }
+    
+    /** Names a token by a digest of its secret, which reveals nothing because secrets are random. */
+    function accessorOf(secret) {
+      const hex = createHash('sha256').update(`distributed-logger ${secret}`).digest('hex');
+      return [hex.slice(0, 8), hex.slice(8, 12), hex.slice(12, 16), hex.slice(16, 20), hex.slice(20, 32)].join('-');
+    }
+    
+    async function mendPolicy(grant) {
+      const rules = readFileSync(grant.rules, 'utf8');
+      const found = (await consul('GET', 'policies')).find(({ Name }) => Name === grant.policy);
+      if (!found) {
+        console.log(`created the policy ${grant.policy}`);
+        return (await consul('PUT', 'policy', { Name: grant.policy, Description: description, Rules: rules })).ID;
+      }
+      const { ID, Rules } = await consul('GET', `policy/${found.ID}`);
+      if (Rules !== rules) {
+        await consul('PUT', `policy/${ID}`, { ID, Name: grant.policy, Description: description, Rules: rules });
+        console.log(`corrected the policy ${grant.policy}`);
+      }
+      return ID;
+    }
+    
+    const goneSinceMs = new Map();
+    
+    async function mendTokens(grant, policyId) {
+      const wanted = new Map(wantedSecrets(grant).map((secret) => [accessorOf(secret), secret]));
+      const present = (await consul('GET', `tokens?policy=${policyId}`)).filter(
+        ({ Description }) => Description === description,
+      );
+      const known = new Set(present.map(({ AccessorID }) => AccessorID));
+      for (const [AccessorID, SecretID] of wanted) {
+        goneSinceMs.delete(AccessorID);
+        if (known.has(AccessorID)) continue;
+        const token = { AccessorID, SecretID, Description: description, Policies: [{ ID: policyId }] };
+        await consul('PUT', 'token', token);
+        console.log(`created the token ${AccessorID}`);
+      }
+      for (const accessor of known) {
+        if (wanted.has(accessor)) continue;
+        if (!goneSinceMs.has(accessor)) goneSinceMs.set(accessor, Date.now());
+        if (Date.now() - goneSinceMs.get(accessor) < retireMs) continue;
+        await consul('DELETE', `token/${accessor}`);
+        goneSinceMs.delete(accessor);
+        console.log(`deleted the token ${accessor}`);
+      }
+    }
+    
+    let trouble = 'not checked yet';
+    const probes = createServer((_, response) => response.writeHead(trouble === '' ? 200 : 503).end(`${trouble}\n`));
+    probes.listen(port);
+    for (const signal of ['SIGTERM', 'SIGINT']) process.on(signal, () => process.exit(0));
+    
+    for (;;) {
+      try {
+        for (const grant of grants) await mendTokens(grant, await mendPolicy(grant));
+        if (trouble !== '') console.log('policies and tokens are correct');
+        trouble = '';
+      } catch (error) {
+        // Report each problem once, not every few seconds.
+        if (error.message !== trouble) console.error(error.message);
+        trouble = error.message;
+      }
+      await sleep(everyMs);
+    }
+    
+  policy.hcl: |
+    key_prefix "distributed-logger/distributed-logger/" {
+      policy = "write"
+    }
+    session_prefix "distributed-logger-" {
+      policy = "write"
+    }
+    node_prefix "distributed-logger-" {
+      policy = "write"
+    }
+    service "distributed-logger" {
+      policy = "write"
+    }
+  metrics.hcl: |
+    agent_prefix "distributed-logger-consul-" {
+      policy = "read"
+    }
