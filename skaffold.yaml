@@ -1,6 +1,6 @@
 # `skaffold dev` runs the sources in the namespace logs-dev, or in $SKAFFOLD_NAMESPACE, and restarts the programs after each edit.
-# `skaffold run` builds the product's image, installs the chart in your context's namespace, and with --port-forward forwards the ports below.
-# For both, --profile pods adds the collector and access control, and --profile monitoring a small Prometheus and Grafana (k8s/monitoring).
+# `skaffold run` builds the product's image, installs the chart in your context's namespace, and with --port-forward forwards the ports below,
+# which need tokens there. For both, --profile pods adds the collector and Kubernetes RBAC, and --profile monitoring adds k8s/monitoring.
 apiVersion: skaffold/v4beta13
 kind: Config
 metadata:
@@ -30,8 +30,9 @@ portForward:
     resourceName: distributed-logger-leader
     port: 8080
     localPort: 8080
-  - resourceType: service
-    resourceName: distributed-logger-consul
+  # Consul serves plain HTTP only inside its pod, so its Service lacks this port.
+  - resourceType: pod
+    resourceName: distributed-logger-consul-0
     port: 8500
     localPort: 8500
 profiles:
@@ -59,6 +60,12 @@ profiles:
         value: [k8s/dev/values.yaml]
       - op: replace
         path: /portForward/0/resourceName
+        value: distributed-logger-gateway
+      - op: replace
+        path: /portForward/1/resourceType
+        value: service
+      - op: replace
+        path: /portForward/1/resourceName
         value: distributed-logger-gateway
       - op: add
         path: /portForward/0/namespace

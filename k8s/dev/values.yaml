@@ -56,8 +56,12 @@ extraObjects:
                 - $(IMAGE) $(RUN_ID)
                 - http://distributed-logger-leader:8080
                 - http://distributed-logger-headless:8080
+                - '{{ include "distributed-logger.consulUrls" . | splitList "," | first }}'
+                # The right to forward a port must not open the logs of all pods.
+                - "{{ if not .Values.collector.enabled }}/secrets{{ end }}"
               env:
                 - {name: IMAGE, value: *image}
+                - {name: NODE_EXTRA_CA_CERTS, value: /secrets/ca.crt}
                 - name: RUN_ID
                   valueFrom:
                     fieldRef:
@@ -65,14 +69,31 @@ extraObjects:
               resources:
                 requests: {cpu: 100m, memory: 96Mi}
               readinessProbe:
-                tcpSocket: {port: 8080}
+                tcpSocket: {port: 8090}
                 periodSeconds: 2
               securityContext:
                 allowPrivilegeEscalation: false
                 capabilities: {drop: [ALL]}
               volumeMounts:
                 - {name: edits, mountPath: /edits}
+                - {name: secrets, mountPath: /secrets, readOnly: true}
           volumes:
+            - name: secrets
+              projected:
+                sources:
+                  - secret:
+                      name: distributed-logger-generated-admin-token
+                      optional: true
+                      items: [{key: token, path: api}]
+                  # The loggers' token, which covers their keys, sessions and service.
+                  - secret:
+                      name: distributed-logger-generated-consul-token
+                      optional: true
+                      items: [{key: token, path: consul}]
+                  - secret:
+                      name: distributed-logger-generated-consul-tls
+                      optional: true
+                      items: [{key: ca.crt, path: ca.crt}]
             - name: edits
               persistentVolumeClaim: {claimName: distributed-logger-edits}
   - apiVersion: v1
@@ -82,7 +103,9 @@ extraObjects:
     spec:
       selector: *labels
       ports:
+        # Only a port-forward reaches the first two.
         - {name: http, port: 8080}
+        - {name: consul, port: 8500}
         - {name: sources, port: 8090}
   - apiVersion: v1
     kind: PersistentVolumeClaim

@@ -1,11 +1,18 @@
 // An address that always reaches the leader. A port-forward stays with one pod, which sooner or later is a follower and redirects to an
 // address inside the cluster. This proxy holds a request while the loggers restart, and repeats it only if it has changed nothing.
+// A second proxy reaches Consul. Both add a token, so they refuse the pages of other sites, as a logger without tokens does.
 import { once } from 'node:events';
 import { createServer, type IncomingMessage, request, type Server, type ServerResponse } from 'node:http';
+import { request as requestWithTls } from 'node:https';
 import { connect } from 'node:net';
 import { type Duplex, pipeline } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
+// The image's copy, which no edit changes.
+import { crossSiteProblem, headProblem } from '../../src/api/request/head.ts';
+
+/** Null if requests should stay without a token. */
+export type TokenSource = () => string | null;
 
 export interface ProxyOptions {
   /** The leader Service. */
@@ -13,6 +20,7 @@ export interface ProxyOptions {
   /** Any logger, ready or not. Without a leader, it still serves the page, or the error that keeps it from starting. */
   readonly loggers: URL;
   readonly leaderWaitMs: number;
+  readonly token: TokenSource;
 }
 
 interface Answer {
@@ -30,6 +38,7 @@ const HOP_FIELDS = ['connection', 'keep-alive', 'transfer-encoding', 'expect'];
 
 export function createProxy(options: ProxyOptions): Server {
   return createServer((incoming, response) => {
+    if (!admit(incoming, response, options.token)) return;
     relay(incoming, response, options).catch((error: Error) =>
       refuse(
         response,
@@ -37,7 +46,44 @@ export function createProxy(options: ProxyOptions): Server {
         `the logger did not answer, and may have carried out the request: ${error.message}`,
       ),
     );
-  }).on('upgrade', (incoming, socket, head) => tunnel(incoming, socket, head, options.leader));
+  }).on('upgrade', (incoming, socket, head) => tunnel(incoming, socket, head, options));
+}
+
+/** Consul prefers the header field X-Consul-Token, so a login in its UI replaces the added token. */
+export function createConsulProxy(consul: URL, token: TokenSource): Server {
+  const send = consul.protocol === 'https:' ? requestWithTls : request;
+  return createServer((incoming, response) => {
+    if (!admit(incoming, response, token)) return;
+    // Node expects the name in Host in the server's certificate.
+    const headers = { ...endToEndFields(incoming), host: consul.host };
+    const outgoing = send(consul, { method: incoming.method, path: incoming.url, headers }, (answer) => {
+      response.writeHead(answer.statusCode as number, endToEndFields(answer));
+      pipeline(answer, response, () => {});
+    });
+    outgoing.on('error', (error) => {
+      if (!response.headersSent) refuse(response, 502, `Consul did not answer: ${error.message}`);
+    });
+    response.once('close', () => outgoing.destroy());
+    incoming.pipe(outgoing);
+  });
+}
+
+/** Answers the request with an error, or else adds the token. */
+function admit(incoming: IncomingMessage, response: ServerResponse, token: TokenSource): boolean {
+  const problem = headProblem(incoming, []);
+  if (problem === null) addToken(incoming, token());
+  else
+    refuse(
+      response,
+      problem.kind.status,
+      problem.code === 'unknown-host' ? 'use the name localhost' : problem.message,
+    );
+  return problem === null;
+}
+
+/** A request keeps its own token, so that a developer can try what that token may do. */
+function addToken({ headers }: IncomingMessage, token: string | null): void {
+  if (token !== null) headers.authorization ??= `Bearer ${token}`;
 }
 
 async function relay(
@@ -110,12 +156,20 @@ async function attempt(
 
 /** Passes a WebSocket to the leader of this moment. */
 function tunnel(
-  { method, url, rawHeaders }: IncomingMessage,
+  incoming: IncomingMessage,
   socket: Duplex,
   head: Buffer,
-  leader: URL,
+  { leader, token }: ProxyOptions,
 ): void {
-  const fields = rawHeaders.map((part, index) => (index % 2 === 0 ? `${part}: ` : `${part}\r\n`));
+  // Unlike the answer to a GET, a WebSocket is readable by pages of other sites.
+  const problem = headProblem(incoming, []) ?? crossSiteProblem(incoming);
+  if (problem !== null) {
+    socket.on('error', () => {}).end(`HTTP/1.1 ${problem.kind.status} ${problem.code}\r\n\r\n`);
+    return;
+  }
+  addToken(incoming, token());
+  const { method, url, headers } = incoming;
+  const fields = Object.entries(headers).map(([name, value]) => `${name}: ${value}\r\n`);
   const upstream = connect(Number(leader.port), leader.hostname);
   upstream.write(`${method} ${url} HTTP/1.1\r\n${fields.join('')}\r\n`, 'latin1');
   upstream.write(head);

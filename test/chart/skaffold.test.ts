@@ -22,6 +22,7 @@ interface Skaffold {
     readonly helm: { readonly releases: Release[]; readonly flags?: Record<string, string[]> };
   };
   readonly portForward: {
+    readonly resourceType: string;
     readonly resourceName: string;
     readonly port: number;
     readonly localPort: number;
@@ -75,7 +76,7 @@ function activate(config: Skaffold, profile: string): Skaffold {
 /** The release's values file, with its dotted names set as by `--set`. */
 async function valuesOf({ valuesFiles: [file] = [], setValues }: Release, more = {}) {
   const root: Record<string, unknown> = file ? parse(await readFile(file, 'utf8')) : {};
-  for (const [path, value] of Object.entries({ ...setValues, ...more })) {
+  for (const [path, value] of Object.entries({ 'secrets.generate': true, ...setValues, ...more })) {
     const keys = path.split('.');
     const last = keys.pop() ?? '';
     const parent = keys.reduce<Record<string, unknown>>((at, key) => {
@@ -115,11 +116,17 @@ describe('skaffold.yaml', () => {
       const values = await valuesOf(release, { 'image.repository': 'built', 'image.tag': tag });
       const objects = await render({ release: release.name, values });
       const images = pods(objects).map(([, template]) => onlyContainer(template).image);
-      // Loggers, producer and test, and in the profile dev the gateway.
-      assert.equal(images.filter((image) => image === `built:${tag}`).length, release.valuesFiles ? 4 : 3);
-      const names = objects.filter(({ kind }) => kind === 'Service').map(({ metadata }) => metadata.name);
-      for (const { resourceName } of config.portForward)
-        assert.ok(names.includes(resourceName), resourceName);
+      // Loggers, producer, test and the keeper of Consul's ACLs, and in the profile dev the gateway.
+      assert.equal(images.filter((image) => image === `built:${tag}`).length, release.valuesFiles ? 5 : 4);
+      for (const { resourceType, resourceName, port } of config.portForward)
+        if (resourceType === 'pod') spec(objects, 'StatefulSet', resourceName.replace(/-0$/, ''));
+        else {
+          const { ports } = spec<Service>(objects, 'Service', resourceName);
+          assert.ok(
+            ports.some((one) => one.port === port),
+            `${resourceName}:${port}`,
+          );
+        }
     }
   });
 
@@ -136,10 +143,31 @@ describe('skaffold.yaml', () => {
     const ours = all
       .map(([, each]) => onlyContainer(each))
       .filter(({ image }) => image.startsWith('distributed-logger:'));
-    assert.equal(ours.length, 4);
+    assert.equal(ours.length, 5);
     for (const { name, securityContext } of ours) assert.ok(!securityContext.readOnlyRootFilesystem, name);
     const gateway = ours.find(({ name }) => name === 'gateway');
     assert.deepEqual([gateway.args[0], gateway.volumeMounts[0].mountPath], ['/edits', '/edits']);
+  });
+
+  it('dev: the gateway has generated Secrets, and adds no token if the log has the lines of all pods', async () => {
+    const [release] = activate(await load(), 'dev').deploy.helm.releases;
+    for (const [collects, tokens] of [
+      [false, '/secrets'],
+      [true, ''],
+    ]) {
+      const objects = await render({
+        release: release.name,
+        values: await valuesOf(release, { 'collector.enabled': collects }),
+      });
+      const { template } = spec(objects, 'Deployment', 'distributed-logger-gateway');
+      const [consul, folder] = onlyContainer(template).args.slice(-2);
+      assert.match(consul, /^https:\/\/distributed-logger-consul-0\.[^,]+:8501$/);
+      assert.equal(folder, tokens);
+      const [plan] = onlyContainer(spec(objects, 'Job', 'distributed-logger-secrets').template).args;
+      const generated = JSON.parse(plan).secrets.map(({ name }) => name);
+      for (const { secret } of template.spec.volumes[0].projected.sources)
+        assert.ok(generated.includes(secret.name), secret.name);
+    }
   });
 
   it('dev: keeps the chart, the port-forwards and the monitoring in one namespace, apart from an install', async () => {

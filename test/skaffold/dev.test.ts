@@ -13,6 +13,7 @@ import { type Command, documented, UserProject } from '../support/user-project.t
 const NAMESPACE = 'logs-dev';
 const NAME = 'distributed-logger';
 const ADDRESS = 'http://localhost:8080';
+const CONSUL = 'http://localhost:8500';
 const PROGRAMS = 'app.kubernetes.io/component in (logger,producer)';
 /** Loggers and producer import both files. */
 const [EDITED, BROKEN] = ['src/lib/program.ts', 'src/config.ts'];
@@ -165,6 +166,31 @@ describe('skaffold dev', () => {
       firstContainers = await containers();
     },
   );
+
+  step('localhost:8500 shows the election in Consul', async () => {
+    await skaffold.prints(/Port forwarding .* -> http:\/\/127.0.0.1:8500/);
+    const response = await fetch(`${CONSUL}/v1/kv/${NAME}/?keys`);
+    assert.equal(response.status, 200);
+    assert.notDeepEqual(await response.json(), []);
+  });
+
+  step('another pod gets no token from the gateway, and cannot change the sources', async () => {
+    const [{ status }] = await podsOf('app.kubernetes.io/component=gateway');
+    const script = `
+      const ask = (url, options) => fetch(url, options).then(({ status }) => status, ({ cause }) => cause.code);
+      const sources = async () => (await fetch('http://${NAME}-gateway:8090')).text();
+      const before = await sources();
+      await ask('http://${NAME}-gateway:8090', { method: 'PUT', body: '{"config.ts":""}' });
+      console.log(JSON.stringify([
+        await ask('http://${status.podIP}:8080/api/v1/log'),
+        await ask('http://${status.podIP}:8500/v1/kv/?keys'),
+        await ask('http://${NAME}-leader:8080/api/v1/log'),
+        await ask('http://${NAME}-leader:8080/api/v1/log', { method: 'POST', body: 'x' }),
+        before === await sources(),
+      ]));`;
+    const output = await kubectl('exec', `deployment/${NAME}-producer`, '--', 'node', '--eval', script);
+    assert.deepEqual(JSON.parse(output), ['ECONNREFUSED', 'ECONNREFUSED', 401, 401, true]);
+  });
 
   step('an edit restarts all programs in their containers, and no request fails', async () => {
     const before = await epoch();

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { createServer } from 'node:http';
+import { createServer, request } from 'node:http';
 import { text } from 'node:stream/consumers';
 import { describe, it } from 'node:test';
 import { WebSocket, WebSocketServer } from 'ws';
-import { createProxy } from '../../../../scripts/dev/proxy.ts';
+import { createConsulProxy, createProxy } from '../../../../scripts/dev/proxy.ts';
 import { problemAnswer } from '../../../../src/api/problems.ts';
 import { LoggerError } from '../../../../src/errors.ts';
 
@@ -38,9 +38,13 @@ function fail(code) {
 }
 const failLikeOtlp = (_, response) => response.writeHead(503, { 'dlog-error': 'no-leader' }).end();
 
-async function proxyTo(t, leader, { loggers = scripted(redirect), leaderWaitMs = 60_000 } = {}) {
+async function proxyTo(
+  t,
+  leader,
+  { loggers = scripted(redirect), leaderWaitMs = 60_000, token = 'generated' } = {},
+) {
   const targets = { leader: await listen(t, leader), loggers: await listen(t, loggers) };
-  return listen(t, createProxy({ ...targets, leaderWaitMs }));
+  return listen(t, createProxy({ ...targets, leaderWaitMs, token: () => token }));
 }
 async function ask(url, options = {}) {
   const response = await fetch(url, { redirect: 'manual', headers: { authorization: 'token' }, ...options });
@@ -93,5 +97,53 @@ describe('the proxy of skaffold dev', () => {
     const socket = new WebSocket(new URL('/tail?q=1', await proxyTo(t, server)));
     assert.equal(String((await once(socket, 'message'))[0]), '/tail?q=1');
     socket.terminate();
+  });
+});
+
+/** Unlike `fetch`, it sends any header field. */
+async function append(url, headers) {
+  const [response] = await once(request(url, { method: 'POST', headers }).end('record'), 'response');
+  return [response.statusCode, await text(response)];
+}
+
+const PROXIES = {
+  loggers: (t, token) => proxyTo(t, scripted(echo), { token }),
+  Consul: async (t, token) =>
+    listen(
+      t,
+      createConsulProxy(await listen(t, scripted(echo)), () => token),
+    ),
+};
+
+describe('the token that the gateway adds', () => {
+  for (const [target, start] of Object.entries(PROXIES)) {
+    it(`goes to ${target} for curl and for the gateway's own pages, unless the request has one`, async (t) => {
+      const url = await start(t, 'generated');
+      const page = { host: 'localhost:8080', origin: 'http://localhost:8080' };
+      for (const headers of [{}, page, { ...page, 'sec-fetch-site': 'same-origin' }])
+        assert.deepEqual(await append(url, headers), [200, 'Bearer generated record']);
+      assert.deepEqual(await append(url, { authorization: 'own' }), [200, 'own record']);
+      assert.deepEqual(await append(await start(t, null), {}), [200, 'undefined record']);
+    });
+
+    it(`does not go to ${target} for another host name or another site`, async (t) => {
+      const url = await start(t, 'generated');
+      assert.equal((await append(url, { host: 'site.test:8080' }))[1], 'gateway: use the name localhost\n');
+      for (const headers of [{ origin: 'http://site.test' }, { 'sec-fetch-site': 'same-site' }])
+        assert.deepEqual(await append(url, headers), [403, 'gateway: pages of other sites may only read\n']);
+    });
+  }
+
+  it('opens a WebSocket only for its own pages', async (t) => {
+    const server = createServer();
+    new WebSocketServer({ server }).on('connection', (socket, { headers }) =>
+      socket.send(headers.authorization),
+    );
+    const url = await proxyTo(t, server);
+    const socket = new WebSocket(url, { origin: url.origin });
+    assert.equal(String((await once(socket, 'message'))[0]), 'Bearer generated');
+    socket.terminate();
+    for (const headers of [{ origin: 'http://site.test' }, { host: 'site.test' }])
+      await assert.rejects(once(new WebSocket(url, { headers }), 'open'), /Unexpected server response: 4/);
   });
 });
