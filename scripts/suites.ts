@@ -310,10 +310,11 @@ export const SUITES: Readonly<Record<string, Suite>> = {
     timeoutMs: 30 * MINUTE_MS,
     bundled: true,
     short: {
-      about: 'the README install, a failover, access, and the upgrade from the last release with a rollback',
-      minutes: 8,
+      about:
+        'the README install and the plain one, a failover, access, and upgrades from the last release with a rollback',
+      minutes: 11,
       tools: ['Kubernetes', 'Go'],
-      files: 'test/e2e/{readme,upgrade}.test.ts',
+      files: 'test/e2e/{closing,plain,readme,upgrade}.test.ts',
     },
   },
   skaffold: {

@@ -104,7 +104,8 @@ describe('the collector on a cluster', () => {
       caSecret: { name: 'sender' },
       hostPath: HOST_PATH,
       clusterName: 'e2e',
-      multiline: true,
+      topicPerNamespace: false,
+      events: false,
     };
     const values = {
       api,

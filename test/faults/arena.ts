@@ -103,10 +103,10 @@ export class Arena implements AsyncDisposable {
     return new Arena(stack, await nodeNames(), await Lines.start(stack, cleanup), cleanup);
   }
 
-  /** The chart without a values file, for clients that have no token. */
+  /** The chart without a collector and with an open API, for clients that have no token. */
   static async openPlain(values: object = {}): Promise<Arena> {
     await using cleanup = new AsyncDisposableStack();
-    const stack = cleanup.use(await Stack.install({ ...VALUES, ...values }));
+    const stack = cleanup.use(await Stack.install({ ...VALUES, api: { open: true }, ...values }));
     return new Arena(stack, await nodeNames(), null, cleanup);
   }
 

@@ -17,6 +17,8 @@ const until = (what: string, check: () => unknown) =>
     return true;
   });
 
+const OPEN = { secrets: { generate: false } };
+
 const areReady = (servers: readonly Server[]) =>
   until('the servers are ready', () => Promise.all(servers.map((server) => server.probe())));
 
@@ -32,7 +34,7 @@ async function voters(server: Server): Promise<string[]> {
 }
 
 async function install(network: Network, values = {}) {
-  const servers = await serversOf(network, 'logs', values);
+  const servers = await serversOf(network, 'logs', { ...OPEN, ...values });
   await replace(servers, servers);
   await areReady(servers);
   return { servers, before: await voters(servers[0]) };
@@ -70,6 +72,7 @@ describe('a Consul server that was disconnected', { ...NEEDS_LAB, concurrency: t
     const [first] = servers;
     // Its name differs from that of the first server, so Consul itself would accept it.
     const [, , stranger] = await serversOf(network, 'other', {
+      ...OPEN,
       consul: { extraConfig: { log_level: 'debug' } },
     });
     await stranger.move();

@@ -9,7 +9,7 @@ import { IMAGE, NAME, RELEASE } from './kube-stack.ts';
 // In the guides, the release and its objects have the name of the chart.
 const RELEASE_NAME = /(?<=helm upgrade |instance=|instance: )distributed-logger/g;
 const OBJECT_NAME =
-  /(?<=(?:statefulset|deployment|exec|logs|pod)[ /]|data-|generated-for=|distributed-logger\/)distributed-logger/g;
+  /(?<=(?:statefulset|deployment|exec|logs|pod|secret)[ /]|data-|generated-for=|distributed-logger\/)distributed-logger/g;
 
 /** The shell blocks between a heading and the next one, with the tests' release and image. */
 export async function blocksOf(path: string, heading: string): Promise<string[]> {

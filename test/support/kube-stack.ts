@@ -88,7 +88,7 @@ export interface InstallOptions {
 
 export class Stack implements AsyncDisposable {
   readonly namespace: Namespace;
-  /** With `secrets.generate`, the API's token with all roles; else empty. */
+  /** The generated token of the API with all roles; empty if there is none. */
   token = '';
   #consulToken = '';
 
@@ -109,10 +109,7 @@ export class Stack implements AsyncDisposable {
       const args = ['install', RELEASE, chart, '--values', '-', '--wait', '--timeout', '5m'];
       const input = JSON.stringify({ ...defaults, ...values });
       console.log(await namespace.helm(args, { input }));
-      if ((values as { secrets?: { generate?: boolean } }).secrets?.generate) {
-        stack.token = await stack.#generated('admin-token');
-        stack.#consulToken = await stack.#generated('consul-management');
-      }
+      await stack.readTokens();
       return stack;
     } catch (error) {
       await namespace.diagnose();
@@ -125,7 +122,12 @@ export class Stack implements AsyncDisposable {
     await this.namespace[Symbol.asyncDispose]();
   }
 
-  /** Empty if the values name another Secret in its place. */
+  async readTokens(): Promise<void> {
+    this.token = await this.#generated('admin-token');
+    this.#consulToken = await this.#generated('consul-management');
+  }
+
+  /** Empty if the values name another Secret in its place, or generate none. */
   async #generated(purpose: string): Promise<string> {
     const args = ['secret', `${NAME}-generated-${purpose}`, '--ignore-not-found'];
     return atob(await this.namespace.kubectl(['get', ...args, '--output=jsonpath={.data.token}']));

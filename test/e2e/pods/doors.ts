@@ -4,7 +4,12 @@ import { eventually, type Namespace } from '../../support/cluster.ts';
 import { ClientPod } from '../../support/kube-client-pod.ts';
 import { API_PORT, IMAGE, KAFKA_PORT, NAME, RECOVERY_MS } from '../../support/kube-stack.ts';
 
-export async function assertClosedDoors(logs: Namespace, other: Namespace): Promise<void> {
+/** `refused` are further requests to the API, each a method and a path, that must need a token. It is null for an open API. */
+export async function assertClosedDoors(
+  logs: Namespace,
+  other: Namespace,
+  refused: readonly string[][] | null = [['GET', '/metrics']],
+): Promise<void> {
   // It trusts the authorities, so that every refusal is the server's.
   for (const name of ['peer', 'consul']) {
     const { data } = await logs.get('secret', `${NAME}-generated-${name}-tls`);
@@ -25,16 +30,20 @@ export async function assertClosedDoors(logs: Namespace, other: Namespace): Prom
     async () => (await pod.call({ url: `${api}/livez` })).status === 200 || undefined,
   );
 
-  for (const [method, path] of [
-    ['GET', '/api/v1/search?topic=pods*'],
-    ['GET', '/metrics'],
-    ['DELETE', '/api/v1/topics/pods'],
-  ])
-    assert.equal((await pod.call({ url: api + path, method })).status, 401, path);
-  await assert.rejects(
-    other.kubectl(['exec', 'unrelated', '--', 'dlog', 'kafka', 'check', `${logger}:${KAFKA_PORT}`]),
-    /token/,
-  );
+  if (refused !== null) {
+    for (const [method, path] of [
+      ['GET', '/api/v1/search?topic=pods*'],
+      ['GET', '/api/v1/log?offset=0'],
+      ['POST', '/api/v1/log'],
+      ['DELETE', '/api/v1/topics/pods'],
+      ...refused,
+    ])
+      assert.equal((await pod.call({ url: api + path, method })).status, 401, path);
+    await assert.rejects(
+      other.kubectl(['exec', 'unrelated', '--', 'dlog', 'kafka', 'check', `${logger}:${KAFKA_PORT}`]),
+      /token/,
+    );
+  }
   for (const port of [9090, 9091]) await pod.assertNeedsCertificate(`${logger}:${port}`, 'peer');
 
   const register = `/v1/kv/distributed-logger/${NAME}/leader`;

@@ -76,7 +76,7 @@ export function dayTwoSteps(step: Step, installed: () => Stack): void {
     await kubectl('annotate', 'pods', `--selector=${LOGGERS}`, 'example.com/nudge=1');
     const topic = await eventually('the topic exists', MOUNT_UPDATE_MS, async () => {
       const { name } = await stack.agreedLeader();
-      const { topics } = JSON.parse(await stack.namespace.httpGet(name, API_PORT, '/api/v1/topics'));
+      const { topics } = JSON.parse(await stack.ask(name, '/api/v1/topics'));
       return topics.length === 3 ? topics.find((one) => one.name === audit.name) : undefined;
     });
     assert.deepEqual([topic.partitions.length, topic.settings], [3, { 'retention.ms': '-1' }]);
