@@ -56,7 +56,7 @@ extraObjects:
                 - $(IMAGE) $(RUN_ID)
                 - http://distributed-logger-leader:8080
                 - http://distributed-logger-headless:8080
-                - '{{ include "distributed-logger.consulUrls" . | splitList "," | first }}'
+                - '{{ include "distributed-logger.consulUrls" (list . .Release.Namespace) | splitList "," | first }}'
                 # The right to forward a port must not open the logs of all pods.
                 - "{{ if not .Values.collector.enabled }}/secrets{{ end }}"
               env:

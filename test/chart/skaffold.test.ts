@@ -76,7 +76,7 @@ function activate(config: Skaffold, profile: string): Skaffold {
 /** The release's values file, with its dotted names set as by `--set`. */
 async function valuesOf({ valuesFiles: [file] = [], setValues }: Release, more = {}) {
   const root: Record<string, unknown> = file ? parse(await readFile(file, 'utf8')) : {};
-  for (const [path, value] of Object.entries({ 'secrets.generate': true, ...setValues, ...more })) {
+  for (const [path, value] of Object.entries({ ...setValues, ...more })) {
     const keys = path.split('.');
     const last = keys.pop() ?? '';
     const parent = keys.reduce<Record<string, unknown>>((at, key) => {
