@@ -357,8 +357,8 @@ export const loggerSettings = {
   ),
   autoRestore: flag(
     'DLOG_AUTO_RESTORE',
-    false,
-    'Whether a new cluster restores the newest backup with its cluster name from DLOG_BUCKET_URL. It then starts empty only if there is no such backup. You can leave this setting on',
+    true,
+    'Whether a new cluster restores the newest backup with its cluster name from DLOG_BUCKET_URL. It then starts empty only if there is no such backup',
   ),
   restoreFrom: text(
     'DLOG_RESTORE_FROM',

@@ -39,8 +39,6 @@ export async function restoreSource({ config, opened }: Context): Promise<string
     throw new ConfigError([
       `DLOG_BUCKET_URL is ${BUCKET_OFF}, but a restored log reads its records from the bucket`,
     ]);
-  if (config.autoRestore && config.bucketUrl === '' && from === '')
-    throw new ConfigError(['DLOG_AUTO_RESTORE is true, but DLOG_BUCKET_URL is not set']);
   return from;
 }
 
