@@ -40,7 +40,7 @@ volumes, and [the installation guide](../../docs/how-to/install.md#uninstall) sa
 | to | read |
 | --- | --- |
 | install the chart for the first time | [install](../../docs/how-to/install.md) |
-| turn on TLS, tokens, access control and NetworkPolicies (\`--values values-secure.yaml\`) | [secure](../../docs/how-to/secure.md) |
+| hand out tokens, or turn on TLS for the API and NetworkPolicies | [secure](../../docs/how-to/secure.md) |
 | collect metrics and get alerts (\`monitoring.enabled\`, \`monitoring.rules.enabled\`) | [monitor](../../docs/how-to/monitor.md) |
 | delete old records | [retention](../../docs/how-to/retention.md) |
 | change volumes or the number of loggers | [resize](../../docs/how-to/install.md#resize) |
