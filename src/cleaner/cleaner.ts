@@ -18,6 +18,7 @@ import { type CleanerParts, type Partition, partitionsOf, SupersededError } from
 import { backupBytesOf, hasRoomForCopy, type LogRetention, type Retention, sumOf } from './policy.ts';
 import { Reclaimer } from './reclaim.ts';
 import { SavedExpiry } from './saved-expiry.ts';
+import { type CheckedPartition, type StrayValues, strayValuesIn } from './stray-values.ts';
 import { scanTombstones } from './tombstones.ts';
 
 /** Of `DLOG_RETENTION_BYTES`. With half of the log kept, each appended byte costs one more in copies. */
@@ -187,6 +188,14 @@ export class Cleaner {
     // Compaction removes tombstones too.
     if (this.#parts.log.partition(place).committed.gapsBelow > span.from) return true;
     return (await scanTombstones(this.#parts, place, span, () => false, budget)) < span.to;
+  }
+
+  /** The values whose key has a tombstone in another partition. It reads no more than the budget allows. */
+  strayValues(
+    partitions: readonly CheckedPartition[],
+    budget: { leftBytes: number },
+  ): Promise<StrayValues[]> {
+    return strayValuesIn(this.#parts, partitions, budget);
   }
 
   /** Compacts the partitions that are due. */

@@ -22,11 +22,21 @@ const READ_BYTES = 256 * 1024;
 /** Compaction may hold its own map at the same time, so this one is smaller. */
 const KEYS_SHARE = 1 / 8;
 
-/** Returns false to end the scan at this tombstone. */
-type Visit = (key: Buffer, offset: TopicOffset) => boolean;
+/** Returns false to end the scan at this record. */
+type Visit = (key: Buffer, offset: TopicOffset, isTombstone: boolean) => boolean;
+
+/** As `scanKeys`, for tombstones only. */
+export const scanTombstones: typeof scanKeys = (parts, place, span, visit, budget) =>
+  scanKeys(
+    parts,
+    place,
+    span,
+    (key, offset, isTombstone) => !isTombstone || visit(key, offset, true),
+    budget,
+  );
 
 /** Resolves with the offset at which the scan ended: `span.to`, unless `visit` or the budget ended it earlier. */
-export async function scanTombstones(
+export async function scanKeys(
   parts: CleanerParts,
   place: PartitionPlace,
   span: OffsetSpan,
@@ -53,7 +63,7 @@ function* visiting(batch: Buffer, { from, to }: OffsetSpan, visit: Visit): Steps
   for (const { offset, key, isTombstone } of keyedRecordsOf(batch)) {
     if (seen++ % KEYS_PER_STEP === 0) yield;
     if (offset >= to) return to;
-    if (offset >= from && isTombstone && key !== null && !visit(key, offset)) return offset;
+    if (offset >= from && key !== null && !visit(key, offset, isTombstone)) return offset;
   }
   return null;
 }

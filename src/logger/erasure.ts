@@ -7,6 +7,7 @@ import { BEGIN_PACKS, erasureIn, isSetAside, LOG_DIRECTORY, noteErasure, request
 import type { Searches } from '../search/index.ts';
 import type { LoggerService } from '../service/index.ts';
 import type { Cluster, LoggerContext } from './cluster.ts';
+import { KeyChecks } from './erasure-keys.ts';
 import { hasSkippedTombstones, outcomeOf, requestFor, topicsAfter } from './erasure-request.ts';
 import type { Storage } from './storage.ts';
 
@@ -27,12 +28,14 @@ interface EraserParts extends Pick<Cluster, 'replicated' | 'transport'> {
 export class Eraser {
   readonly #parts: EraserParts;
   readonly #log: LoggerContext['opened']['log'];
+  readonly #keys: KeyChecks;
   /** The last erasure that is complete on this volume. */
   #cleanedId = -1;
 
   constructor(parts: EraserParts) {
     this.#parts = parts;
     this.#log = parts.context.opened.log;
+    this.#keys = new KeyChecks(this.#log, parts.storage.cleaner);
     for (const call of ['has-erased', 'has-erased-keys'] as const)
       parts.transport.calls.serve(call, async (request) => request?.id === this.#cleanedId);
   }
@@ -51,7 +54,11 @@ export class Eraser {
       deletedIds: (topic.deleted ?? []).map(({ id }) => id),
       deletedBelow: topic.at,
       backups: survey?.backups ?? [],
-      remaining: [...(survey?.remaining ?? []), ...down.map(({ id }) => `${id} ${IS_DOWN}`)],
+      remaining: [
+        ...(survey?.remaining ?? []),
+        ...(await this.#keys.preview(topic)),
+        ...down.map(({ id }) => `${id} ${IS_DOWN}`),
+      ],
     };
   }
 
@@ -64,6 +71,7 @@ export class Eraser {
         'invalid-request',
         `offset ${scope.through} can still be read: trim ${name} first`,
       );
+    this.#keys.forgetReported();
     if (isRepeat) return;
     // During an outage the request is recorded all the same. It then deletes in no other log's folder.
     const isAway = this.#outage !== undefined && scope.lost === undefined;
@@ -104,6 +112,7 @@ export class Eraser {
     if (erasure === undefined || topic === undefined)
       return { topic: null, below: [], pending: [], remaining: [] };
     const { remaining: inBucket } = erasure;
+    this.#keys.start(name === undefined ? requestedIn(erasure) : [topic]);
     const { pending, silent } = await this.#askMembers(erasure.id);
     const remaining = [
       ...(inBucket ?? []),
@@ -116,6 +125,9 @@ export class Eraser {
     const obstacle = this.#outage ?? storage.cleaner.erasureDamage;
     if (obstacle && pending.length > 0)
       remaining.push(`${pending.splice(0).join(', ')} must wait: ${obstacle}`);
+    const keys = await this.#keys.report(name, pending.length === 0);
+    pending.push(...keys.pending);
+    remaining.push(...keys.remaining);
     return { topic: topic.name, below: Object.values(topic.starts), pending, remaining };
   }
 

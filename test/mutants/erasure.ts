@@ -156,6 +156,12 @@ const FAULTS: Faults = {
     'get(key) < 0',
     cleaner,
   ],
+  'an erasure overlooks a value in another partition': [
+    ERASER,
+    'remaining.push(...keys.remaining);',
+    '',
+    unit('logger/erasure-keys'),
+  ],
   'an erasure leaves deleted keys in the bucket': [
     'src/bucket/saver.ts',
     'erasedTombstones(erasure, id) !== undefined',
