@@ -34,6 +34,7 @@ export const ERRORS = {
   'invalid-batch': kind(400, 'The record batch in the body is malformed'),
   'invalid-producer': kind(400, 'The producer headers are incomplete or malformed'),
   'key-required': kind(400, 'A compacted topic takes only records with a key'),
+  'partition-required': kind(400, 'The topic has several partitions, so the request must name one'),
   'invalid-timestamp': kind(400, "A record's time is further from the log's than its topic allows"),
   'invalid-setting': kind(400, 'A setting of the topic is unknown, invalid or not supported'),
   'invalid-partitions': kind(400, 'The topic cannot have this number of partitions'),

@@ -125,6 +125,7 @@ export const HINTS: Readonly<Record<FailureCode, string>> = {
   'invalid-batch': VERSIONS,
   'invalid-producer': VERSIONS,
   'key-required': 'give each record a key, or set cleanup.policy=delete for the topic',
+  'partition-required': 'name one with --partition; dlog search --json shows the partition of a record',
   'invalid-timestamp': 'check the clock of the producer, and the settings message.timestamp.* of the topic',
   'invalid-setting': 'dlog topics alter --help lists the settings',
   'invalid-partitions': 'partitions can only be added, and the default topic has one',

@@ -112,7 +112,7 @@ const isGroup = (value: unknown): boolean =>
   isObject(value) && text(value.id) && Array.isArray(value.members) && Array.isArray(value.topics);
 
 const pathOfOffset = (group: string, topic: string, partition?: number): string =>
-  `/api/v1/groups/${encodeURIComponent(group)}/offsets/${encodeURIComponent(topic)}${partition === undefined ? '' : `?partition=${partition}`}`;
+  inPartition(`/api/v1/groups/${encodeURIComponent(group)}/offsets/${encodeURIComponent(topic)}`, partition);
 
 const jsonBody = (value: object) => ({
   headers: { 'content-type': 'application/json' },
@@ -124,7 +124,7 @@ export const groupOffsetCall = (
   topic: string,
   offset: number,
   timeoutMs: number,
-  partition = 0,
+  partition?: number,
 ): Call<void> => ({
   method: 'PUT',
   path: pathOfOffset(group, topic, partition),
@@ -198,7 +198,7 @@ export class LogClient implements AsyncDisposable {
 
   /**
    * Yields every committed record from `offset` on, once and in order, across failures of loggers. Ends when `signal` aborts. Throws
-   * ClientError offset-gone if retention has removed the next record.
+   * ClientError offset-gone if retention has removed the next record, and partition-required once the topic has several and none is named.
    */
   async *follow({
     offset = 'earliest',
@@ -359,14 +359,14 @@ export class LogClient implements AsyncDisposable {
 
   /**
    * Deletes the records of a partition below `offset`, and returns the first offset that is left. Rejects with ClientError:
-   * offset-out-of-range, unknown-topic and others.
+   * partition-required, offset-out-of-range, unknown-topic and others.
    */
   async deleteRecords(
     name: string,
     offset: number,
-    { signal, partition = 0 }: PartitionOptions = {},
+    { signal, partition }: PartitionOptions = {},
   ): Promise<number> {
-    const path = `${pathOfTopic(name)}/records?below=${offset}&partition=${partition}`;
+    const path = inPartition(`${pathOfTopic(name)}/records?below=${offset}`, partition);
     const call = {
       ...jsonCall<{ offset: number }>(path, this.#timeoutMs, { offset: whole }),
       method: 'DELETE' as const,
@@ -385,8 +385,8 @@ export class LogClient implements AsyncDisposable {
   }
 
   /**
-   * Sets the next record that a group reads in a partition, by default 0. Rejects with ClientError: group-in-use while the group has members,
-   * offset-out-of-range, unknown-topic and others.
+   * Sets the next record that a group reads in a partition. Rejects with ClientError: group-in-use while the group has members,
+   * partition-required, offset-out-of-range, unknown-topic and others.
    */
   async setGroupOffset(
     group: string,

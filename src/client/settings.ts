@@ -33,8 +33,8 @@ export interface ClientOptions {
   readonly consul?: ConsulOptions;
   /** The topic to read and append to. Without it, the default topic. */
   readonly topic?: string;
-  /** The partition of that topic; 0 by default. A producer appends to one partition. */
-  readonly partition?: number;
+  /** The partition of that topic. If it has several, reads and records with a key require one, and other records go to partition 0. */
+  readonly partition?: number | undefined;
   /** Deadline of one attempt. If another leader becomes known, the attempt ends earlier. */
   readonly requestTimeoutMs?: number;
   /** Deadline for opening a TCP or TLS connection. Short by default, since a dead node does not respond at all. */
@@ -87,7 +87,7 @@ export interface Settings {
   readonly consul: ConsulSettings | null;
   /** Path of the topic's routes. */
   readonly topicPath: string;
-  readonly partition: number;
+  readonly partition: number | undefined;
   readonly requestTimeoutMs: number;
   readonly connectTimeoutMs: number;
   /** 0 if the deadlines are fixed. */
@@ -108,9 +108,9 @@ const DEFAULT_RETRY_MAX_MS = 1000;
 export const ROOT = '/api/v1';
 export const pathOfTopic = (topic: string): string => `${ROOT}/topics/${encodeURIComponent(topic)}`;
 
-/** Appends the partition to the path and query of a call. Partition 0 is the default, and is left out. */
-export const inPartition = (path: string, partition: number): string =>
-  partition === 0 ? path : `${path}${path.includes('?') ? '&' : '?'}partition=${partition}`;
+/** Appends the partition to the path and query of a call. */
+export const inPartition = (path: string, partition: number | undefined): string =>
+  partition === undefined ? path : `${path}${path.includes('?') ? '&' : '?'}partition=${partition}`;
 
 function validPartition(partition: number): number {
   if (!Number.isInteger(partition) || partition < 0) throw new TypeError(`partition is ${partition}`);
@@ -124,7 +124,7 @@ export function settingsOf(options: ClientOptions): Settings {
     seeds,
     consul: consul === undefined ? null : validConsul(consul),
     topicPath: topic === undefined ? ROOT : pathOfTopic(topic),
-    partition: validPartition(options.partition ?? 0),
+    partition: options.partition === undefined ? undefined : validPartition(options.partition),
     requestTimeoutMs: positive('requestTimeoutMs', options.requestTimeoutMs, DEFAULT_REQUEST_TIMEOUT_MS),
     connectTimeoutMs: positive('connectTimeoutMs', options.connectTimeoutMs, DEFAULT_CONNECT_TIMEOUT_MS),
     maxTimeoutMs: options.maxTimeoutMs === undefined ? 0 : positive('maxTimeoutMs', options.maxTimeoutMs, 0),

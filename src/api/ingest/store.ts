@@ -25,7 +25,7 @@ export async function store(batches: readonly RoutedBatch[], topics: Topics): Pr
   return { offset, count: batches.reduce((sum, { count }) => sum + count, 0), epoch };
 }
 
-function isSequenceTaken(log: PartitionLog, { producer }: OfferedBatch): boolean {
+export function isSequenceTaken(log: PartitionLog, { producer }: OfferedBatch): boolean {
   if (producer === null) return false;
   const known = log.producer(producer.id);
   return known?.epoch === producer.epoch && producer.sequence <= known.lastSequence;

@@ -34,13 +34,17 @@ export const withTopics = (path: string, operation: Operation): readonly (readon
 /** As Kafka's protocol has them. */
 const PARTITION_INDEX_MAX = 2 ** 31 - 1;
 
-/** As `withTopics`, for a route that is about one partition. */
-export const withPartitions = (path: string, operation: Operation): ReturnType<typeof withTopics> =>
+/** As `withTopics`, for a route that is about one partition. `unnamed` describes a request that names none. */
+export const withPartitions = (
+  path: string,
+  operation: Operation,
+  unnamed = 'Required if the topic has several',
+): ReturnType<typeof withTopics> =>
   withTopics(path, {
     ...operation,
     parameters: [
       ...(operation.parameters ?? []),
-      parameter('query', 'partition', 'The partition', { ...whole(0, PARTITION_INDEX_MAX), default: 0 }),
+      parameter('query', 'partition', `The partition. ${unnamed}`, whole(0, PARTITION_INDEX_MAX)),
     ],
     errors: [...(operation.errors ?? []), 'unknown-partition'],
   });
@@ -67,10 +71,31 @@ export async function topicToWrite(name: string | undefined, service: LoggerServ
   return topic;
 }
 
-/** The index in the query parameter `partition`. Throws invalid-request. */
-export function partitionIndexOf({ query }: FastifyRequest): number {
+/** The index in the query parameter `partition`, if there is one. Throws invalid-request. */
+export function partitionIndexOf({ query }: FastifyRequest): number | undefined {
   const { partition } = query as { readonly partition?: unknown };
-  return partition === undefined ? 0 : wholeNumber('partition', String(partition), [0, PARTITION_INDEX_MAX]);
+  return partition === undefined
+    ? undefined
+    : wholeNumber('partition', String(partition), [0, PARTITION_INDEX_MAX]);
+}
+
+/** The refusal of a request that names no partition; null if the topic has only one. */
+export function partitionRequired(
+  { name, partitions }: ServedTopic,
+  what = 'the request',
+): LoggerError | null {
+  const { length } = partitions;
+  if (length === 1) return null;
+  return new LoggerError('partition-required', `${name} has ${length} partitions, so ${what} must name one`, {
+    extra: { partitions: length },
+  });
+}
+
+/** The index that a request has named, or that of the only partition. Throws partition-required. */
+export function indexIn(topic: ServedTopic, named: number | undefined): number {
+  const refusal = named === undefined ? partitionRequired(topic) : null;
+  if (refusal !== null) throw refusal;
+  return named ?? 0;
 }
 
 /** Rejects with unknown-partition, which is as final as unknown-topic, and as `confirmLeadership`. */
@@ -83,8 +108,9 @@ export async function partitionIn(
   return topic.partition(index);
 }
 
-/** The partition that path and query name. */
+/** The partition that path and query name. Rejects with partition-required, and as `partitionIn`. */
 export async function partitionOf(request: FastifyRequest, service: LoggerService): Promise<PartitionLog> {
-  const index = partitionIndexOf(request);
-  return partitionIn(await topicOf(request, service), index, service);
+  const named = partitionIndexOf(request);
+  const topic = await topicOf(request, service);
+  return partitionIn(topic, indexIn(topic, named), service);
 }

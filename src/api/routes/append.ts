@@ -2,7 +2,7 @@
 
 import type { Socket } from 'node:net';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
-import { judgeOffered } from '../../batch/index.ts';
+import { judgeOffered, keyedRecordsOf } from '../../batch/index.ts';
 import {
   APPEND_RESULT,
   type AppendResult,
@@ -21,10 +21,12 @@ import type {
   LoggerService,
   OfferedBatch,
   PartitionLog,
+  ServedTopic,
 } from '../../service/index.ts';
 import type { ApiLimits } from '../bounds.ts';
 import { placeInLine } from '../connections/line.ts';
 import type { ApiContext, Sample } from '../context.ts';
+import { isSequenceTaken } from '../ingest/store.ts';
 import { refuseUnlessLeading } from '../leader/redirect.ts';
 import { json, type Operation } from '../openapi.ts';
 import { CODING_PARAMETER, PRODUCER_ERRORS, PRODUCER_PARAMETERS } from '../request/append-fields.ts';
@@ -32,13 +34,21 @@ import { type BodyLimit, receiveBody, refuseDeclaredSize } from '../request/body
 import { contentType, readQuery, requireSequences, stampAfter, stampOf } from '../request/parameters.ts';
 import { batchOfElements, batchOfRaw, type RecordLimits } from '../request/records.ts';
 import { inPath } from '../request/rule.ts';
-import { partitionIn, partitionIndexOf, topicToWrite, withPartitions } from '../request/topics.ts';
+import {
+  partitionIn,
+  partitionIndexOf,
+  partitionRequired,
+  topicToWrite,
+  withPartitions,
+} from '../request/topics.ts';
 
 const APPEND_TYPES = [...RAW_TYPES, NDJSON, JSON_TYPE, BATCH_TYPE] as const;
 type AppendType = (typeof APPEND_TYPES)[number];
 
+const UNNAMED = 'By default 0. If the topic has several, records with a key require it';
+
 export function appendRoute(app: FastifyInstance, context: ApiContext): void {
-  for (const [path, operation] of withPartitions('/log', APPEND))
+  for (const [path, operation] of withPartitions('/log', APPEND, UNNAMED))
     app.post(path, { config: { operation } }, (request, reply) => append(request, reply, context));
 }
 
@@ -54,15 +64,21 @@ async function append(
   // leadership may end at any time after this one.
   refuseUnlessLeading(service);
   const type = checkHead(request, limits);
-  const index = partitionIndexOf(request);
+  const named = partitionIndexOf(request);
+  const index = named ?? 0;
   const served = await topicToWrite((request.params as { readonly topic?: string }).topic, service);
   const topic = served.partitions[index] ?? (await partitionIn(served, index, service));
-  return admit(service, topic, request.raw.socket, request.sample, (ticket) =>
-    receiveBody(request.raw, reply.raw, limitOf(type, limits), ticket).then((body) =>
-      prepare(type, body, request, ticket, context).catch((error) => {
-        throw type === NDJSON || type === JSON_TYPE ? namingLines(error, request.url) : error;
-      }),
-    ),
+  return admit(
+    service,
+    { topic, guessedIn: named === undefined ? served : null },
+    request.raw.socket,
+    request.sample,
+    (ticket) =>
+      receiveBody(request.raw, reply.raw, limitOf(type, limits), ticket).then((body) =>
+        prepare(type, body, request, ticket, context).catch((error) => {
+          throw type === NDJSON || type === JSON_TYPE ? namingLines(error, request.url) : error;
+        }),
+      ),
   );
 }
 
@@ -77,10 +93,24 @@ function namingLines(error: unknown, url: string): unknown {
   });
 }
 
+interface Target {
+  readonly topic: PartitionLog;
+  /** The whole topic, if the request names no partition. */
+  readonly guessedIn: ServedTopic | null;
+}
+
+/** Only the producer knows which partition has the earlier records of a key, and compaction looks in no other. */
+function refuseGuessedKeys({ topic, guessedIn }: Target, batch: OfferedBatch): void {
+  // A batch that was stored before the topic gained partitions must get the same answer again.
+  if (guessedIn === null || guessedIn.partitions.length === 1 || isSequenceTaken(topic, batch)) return;
+  for (const { key } of keyedRecordsOf(batch.bytes))
+    if (key !== null) throw partitionRequired(guessedIn, 'an append with a key');
+}
+
 /** Holds a ticket while `receive` runs and until the commit. Appends of one connection reach the log in their order. */
 async function admit(
   service: LoggerService,
-  topic: PartitionLog,
+  target: Target,
   socket: Socket,
   sample: Sample,
   receive: (ticket: ArrivingTicket) => Promise<OfferedBatch>,
@@ -90,7 +120,8 @@ async function admit(
   try {
     const batch = await receive(ticket);
     if (place.before !== null) await place.before;
-    const committed = topic.appendBatch(batch);
+    refuseGuessedKeys(target, batch);
+    const committed = target.topic.appendBatch(batch);
     place.leave();
     const { offset, count, epoch } = await committed;
     sample.code = 'ok';
@@ -207,6 +238,7 @@ const APPEND: Operation = {
     'invalid-record',
     'invalid-batch',
     'key-required',
+    'partition-required',
     'invalid-timestamp',
     ...PRODUCER_ERRORS,
     'body-too-large',

@@ -50,6 +50,7 @@ const DELETE_RECORDS: Operation = {
   responses: { '200': json('The first offset that is left', OFFSET_AT) },
   errors: [
     'invalid-offset',
+    'partition-required',
     'offset-out-of-range',
     'topics-unsupported',
     'outcome-unknown',

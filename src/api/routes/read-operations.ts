@@ -76,6 +76,7 @@ export const READ: Operation = {
   },
   errors: [
     'invalid-offset',
+    'partition-required',
     'offset-gone',
     'log-damaged',
     'offset-out-of-range',
@@ -106,5 +107,5 @@ export const OFFSETS: Operation = {
     ),
   ],
   responses: { '200': json('Where to begin reading', OFFSET_AT) },
-  errors: ['not-ready', 'too-many-requests'],
+  errors: ['partition-required', 'not-ready', 'too-many-requests'],
 };

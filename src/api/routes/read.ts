@@ -8,6 +8,7 @@ import type { OutgoingHttpHeaders, ServerResponse } from 'node:http';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { EVENTS, NDJSON } from '../../contract/index.ts';
 import { LoggerError } from '../../errors.ts';
+import { linked } from '../../lib/linked.ts';
 import { loopShare } from '../../lib/loop-share.ts';
 import type { PartitionLog } from '../../service/index.ts';
 import type { Bounds } from '../bounds.ts';
@@ -19,13 +20,20 @@ import { throwIfRevoked, within, writeAndDrain } from '../reading/readers.ts';
 import type { Chunk, Position } from '../reading/rows.ts';
 import { requireGroup, sinceMsOf } from '../request/access.ts';
 import { choiceOf, duration, readQuery, wantsEvents, wholeNumber } from '../request/parameters.ts';
-import { partitionIn, partitionIndexOf, topicOf, withPartitions } from '../request/topics.ts';
+import {
+  indexIn,
+  partitionIn,
+  partitionIndexOf,
+  partitionRequired,
+  topicOf,
+  withPartitions,
+} from '../request/topics.ts';
 import { CONSISTENCY, OFFSETS, READ } from './read-operations.ts';
 
 export function readRoutes(app: FastifyInstance, context: ApiContext): void {
   for (const [path, operation] of withPartitions('/log', READ))
     app.get(path, { config: { operation } }, async (request, reply) =>
-      read(request, reply, { ...context, topic: await readableOf(request, context) }),
+      read(request, reply, { ...context, ...(await readableOf(request, context)) }),
     );
   for (const [path, operation] of withPartitions('/offsets', OFFSETS))
     app.get(path, { config: { operation } }, async (request, reply) => {
@@ -39,7 +47,7 @@ export function readRoutes(app: FastifyInstance, context: ApiContext): void {
         0,
         Number.MAX_SAFE_INTEGER,
       ]);
-      const topic = await readableOf(request, context);
+      const { topic } = await readableOf(request, context);
       await context.plainReads.volume.enter(reply.raw);
       reply.header('cache-control', 'no-store');
       if (createTime === undefined) return { offset: await topic.offsetAt(timeMs) };
@@ -48,17 +56,25 @@ export function readRoutes(app: FastifyInstance, context: ApiContext): void {
     });
 }
 
-/** The partition of the request, with only those lines that its caller may read. */
-async function readableOf(request: FastifyRequest, { service }: ApiContext): Promise<PartitionLog> {
-  const index = partitionIndexOf(request);
-  const topic = await topicOf(request, service);
-  await partitionIn(topic, index, service);
-  return topic.since(sinceMsOf(request, topic.name)).partition(index);
+interface Readable {
+  /** The partition of the request, with only those lines that its caller may read. */
+  readonly topic: PartitionLog;
+  /** The error for a request that names no partition, once its topic has gained some. */
+  readonly outgrown: () => LoggerError | null;
 }
 
-interface ReadContext extends ApiContext {
-  readonly topic: PartitionLog;
+async function readableOf(request: FastifyRequest, { service }: ApiContext): Promise<Readable> {
+  const named = partitionIndexOf(request);
+  const topic = await topicOf(request, service);
+  const index = indexIn(topic, named);
+  await partitionIn(topic, index, service);
+  return {
+    topic: topic.since(sinceMsOf(request, topic.name)).partition(index),
+    outgrown: () => (named === undefined ? partitionRequired(topic) : null),
+  };
 }
+
+interface ReadContext extends ApiContext, Readable {}
 
 async function read(
   request: FastifyRequest,
@@ -108,6 +124,8 @@ async function readRows(
     : Math.max(from, Math.min(topic.offsets.commit, from + wanted.limit));
   // The topic may have been deleted meanwhile, and would look empty.
   topic.requireCurrentCommit();
+  const refusal = context.outgrown();
+  if (refusal !== null) throw refusal;
   const { commit } = topic.offsets;
   const headers = {
     'content-type': NDJSON,
@@ -206,7 +224,7 @@ async function followLive(
   context: ReadContext,
 ): Promise<void> {
   const { raw: response } = reply;
-  const ended = await context.liveReaders.enter(response);
+  const { signal: ended, abort } = linked([await context.liveReaders.enter(response)]);
   reply.hijack();
   response.writeHead(200, {
     'content-type': EVENTS,
@@ -220,6 +238,8 @@ async function followLive(
   const heartbeat = setInterval(() => {
     if (!response.writableNeedDrain && !insideRow.has(response)) response.write(': still here\n\n');
     if (group !== null) context.service.groups.renew(group);
+    const refusal = context.outgrown();
+    if (refusal !== null) abort(refusal);
   }, context.bounds.heartbeatMs);
   try {
     if (await writeAndDrain(response, `retry: ${context.bounds.reconnectMs}\n\n`, ended))

@@ -12,7 +12,7 @@ import { throwIfRevoked, within } from '../reading/readers.ts';
 import { permissionsOf } from '../request/access.ts';
 import { choiceOf, duration, producerId, type Query, readQuery, wholeNumber } from '../request/parameters.ts';
 import { anyTopic, inPath, named, OPEN } from '../request/rule.ts';
-import { partitionOf, withPartitions } from '../request/topics.ts';
+import { partitionIn, partitionIndexOf, topicOf, withPartitions } from '../request/topics.ts';
 import { redactedStatus } from './redaction.ts';
 
 /** Answered even when all other requests are refused because too many connections are open. */
@@ -88,13 +88,19 @@ export function statusRoutes(app: FastifyInstance, context: ApiContext): void {
       epochs: permissionsOf(request).seesTotals ? epochs : epochs.map((one) => ({ ...one, start: null })),
     };
   });
-  for (const [path, operation] of withPartitions('/producers/:id', GET_PRODUCER))
+  for (const [path, operation] of withPartitions(
+    '/producers/:id',
+    GET_PRODUCER,
+    'By default 0, as for an append',
+  ))
     app.get<{ Params: { id: string } }>(path, { config: { operation } }, async (request, reply) => {
       readQuery(request.query, ['partition']);
       reply.header('cache-control', 'no-store');
       const id = producerId(request.params.id);
       refuseUnlessLeading(context.service);
-      return producerOf(id, await partitionOf(request, context.service), reply, context);
+      const index = partitionIndexOf(request) ?? 0;
+      const topic = await topicOf(request, context.service);
+      return producerOf(id, await partitionIn(topic, index, context.service), reply, context);
     });
 }
 

@@ -281,7 +281,12 @@ export const CONTEXT = {
   ...READING,
   parameters: [
     { ...parameter('query', 'offset', 'That of the record', ANY_OFFSET), required: true },
-    parameter('query', 'partition', 'That of the record', { ...whole(0, 2 ** 31 - 1), default: 0 }),
+    parameter(
+      'query',
+      'partition',
+      'That of the record. Required if the topic has several',
+      whole(0, 2 ** 31 - 1),
+    ),
     parameter('query', 'topic', 'That of the record, unless the path names it', TEXT),
     parameter('query', 'before', 'Lines before it', numberOf(SEARCH_PARAMETERS.context, 0)),
     parameter('query', 'after', 'Lines after it', numberOf(SEARCH_PARAMETERS.context, 0)),
@@ -306,5 +311,12 @@ export const CONTEXT = {
       content: { [NDJSON]: { schema: linesOf(CONTEXT_LINE) } },
     },
   },
-  errors: [...ERRORS, 'unknown-partition', 'invalid-offset', 'offset-gone', 'offset-out-of-range'],
+  errors: [
+    ...ERRORS,
+    'partition-required',
+    'unknown-partition',
+    'invalid-offset',
+    'offset-gone',
+    'offset-out-of-range',
+  ],
 } satisfies Operation;

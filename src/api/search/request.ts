@@ -34,7 +34,7 @@ export interface ParsedSearch extends Period {
   /** Those of a cursor; null at the beginning. */
   readonly positions: Positions | null;
   /** The only partition to search. */
-  readonly partition?: number;
+  readonly partition?: number | undefined;
   readonly timeoutMs: number;
   /** See deadlines.ts. */
   readonly indexWaitMs?: number;
@@ -54,7 +54,6 @@ export interface RowsRequest extends ParsedSearch {
 
 export interface ContextRequest extends ParsedSearch {
   readonly output: OutputOf<'context'>;
-  readonly partition: number;
 }
 
 export interface TroubleRequest extends ParsedSearch {

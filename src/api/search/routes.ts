@@ -11,7 +11,7 @@ import type { ApiContext } from '../context.ts';
 import { loggerErrorOf, problemAnswer } from '../problems.ts';
 import { throwIfRevoked, within, writeAndDrain } from '../reading/readers.ts';
 import { chunkOf, type Position } from '../reading/rows.ts';
-import { partitionIn, withTopics } from '../request/topics.ts';
+import { indexIn, partitionIn, withTopics } from '../request/topics.ts';
 import { type Coverage, withUnreadRows } from './coverage.ts';
 import { DEADLINES } from './deadlines.ts';
 import { committedIn } from './extents.ts';
@@ -274,11 +274,10 @@ async function sendContext(request: FastifyRequest, reply: FastifyReply, context
   const [topic, other] = scope.topics;
   if (topic === undefined || other !== undefined)
     throw new LoggerError('invalid-request', 'topic must be the one topic of the record');
-  await (await partitionIn(topic, wanted.partition, context.service)).requireReached(
-    wanted.output.offset + 1,
-  );
+  const partition = indexIn(topic, wanted.partition);
+  await (await partitionIn(topic, partition, context.service)).requireReached(wanted.output.offset + 1);
   const left = await context.searchReaders.enter(reply.raw);
-  using run = await SearchRun.begin(context.searches, scope, wanted);
+  using run = await SearchRun.begin(context.searches, scope, { ...wanted, partition });
   const lateAtMs = performance.now() + DEADLINES.context(wanted.timeoutMs).lateMs;
   const response = begin(reply, NDJSON);
   if (request.method === 'HEAD') return void response.end();

@@ -1,7 +1,7 @@
 // dlog bench: writes records for a while, measures how fast they are acknowledged, and reads them back. It asks for
 // confirmation first because the records stay in the log.
 import { createHistogram, type RecordableHistogram } from 'node:perf_hooks';
-import { type Acknowledgement, Producer, type ProducerOptions } from '../../client/index.ts';
+import { type Acknowledgement, LogClient, Producer, type ProducerOptions } from '../../client/index.ts';
 import { wholeNumber } from '../../lib/option-values.ts';
 import { grouped } from '../../lib/text.ts';
 import { BODY_MAX_BYTES } from '../../limits.ts';
@@ -77,7 +77,9 @@ async function bench(context: CommandContext<BenchOptions>): Promise<void> {
     progress?.end();
   }
   if (terminal.progress) terminal.note('Reading the acknowledged records…');
-  const checked = await generator.readBack(context.client, () => deadlineOf(context));
+  // The records have no key, so they are in partition 0.
+  await using reader = new LogClient({ ...context.options, partition: 0 });
+  const checked = await generator.readBack(reader, () => deadlineOf(context));
   const result = resultOf(run, wanted, generator, checked);
   terminal.out(invocation.json ? jsonLine(result) : benchTable(result));
   judge(result);

@@ -21,7 +21,7 @@ import { all, delimiter, header, utf8 } from '../option-values.ts';
 
 /** Fits the largest record in base64. */
 const MAX_JSON_BYTES = 2 * BODY_MAX_BYTES;
-/** These fields are ignored, so that rows of dlog tail can be sent. */
+/** These fields are no part of the record. They are allowed so that rows of dlog tail can be sent. */
 const SET_BY_LEADER = ['partition', 'offset', 'timestamp', 'epoch'];
 const CR = 0x0d;
 const OPEN_BRACE = 0x7b;
@@ -41,7 +41,9 @@ With --non-blocking, dlog keeps reading until its input ends, so it never blocks
     .argument('[text...]', 'records to append, or -')
     .option('--file <file>', 'read this file instead of stdin')
     .addOption(topicOption())
-    .addOption(partitionOption('0'))
+    .addOption(
+      partitionOption('that of each --json-input row, or else 0; a key needs one if there are several'),
+    )
     .addOption(new Option('--key <key>', 'key to set on every record').argParser(utf8))
     .addOption(
       new Option('--header <key=value>', 'header to add to every record; repeatable').argParser(all(header)),
@@ -64,7 +66,7 @@ With --non-blocking, dlog keeps reading until its input ends, so it never blocks
     .addOption(
       new Option(
         '--json-input',
-        'read each line as a JSON record with its key and headers, in the format of dlog tail --json',
+        'read each line as a JSON record with its key, headers and partition, in the format of dlog tail --json',
       ).conflicts(['key', 'header', 'keyDelimiter', 'delimiter', 'whole']),
     )
     .addOption(
@@ -88,6 +90,8 @@ export type ProduceOptions = OptionsOf<typeof produceCommand>;
 
 export interface Part {
   readonly record: Sendable;
+  /** The partition that its row names, unless --partition overrides that. */
+  readonly partition?: number | undefined;
   /** Its position in the input, from 1 on. */
   readonly number: number;
   /** Its size in the input. */
@@ -191,9 +195,19 @@ export class ProduceInput {
       number += 1;
       const place = this.placeOf(number);
       if (!isUtf8(bytes)) throw this.#invalid(`${place} is not UTF-8`);
-      if (bytes.toString('utf8').trim() === '') continue;
-      yield { record: this.#recordInJson(bytes, place), number, bytes: bytes.length + 1 };
+      const text = bytes.toString('utf8');
+      if (text.trim() === '') continue;
+      const record = this.#recordInJson(bytes, place);
+      yield { record, partition: this.#partitionInJson(text, place), number, bytes: bytes.length + 1 };
     }
+  }
+
+  /** `line` is a valid record. */
+  #partitionInJson(line: string, place: string): number | undefined {
+    if (this.#options.partition !== undefined) return undefined;
+    const { partition } = JSON.parse(line);
+    if (partition === undefined || (Number.isSafeInteger(partition) && partition >= 0)) return partition;
+    throw this.#invalid(`${place} has a "partition" that is not a whole number from 0`);
   }
 
   #recordInJson(line: Buffer, place: string): Sendable {

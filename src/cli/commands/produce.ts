@@ -1,7 +1,7 @@
 // dlog produce: sends the records of produce-input.ts in order and exactly once. Memory is bounded by the producer's queue: dlog reads
 // input only as fast as records are acknowledged.
 import { stat } from 'node:fs/promises';
-import { type Acknowledgement, ClientError, Producer } from '../../client/index.ts';
+import { type Acknowledgement, ClientError, type Producer } from '../../client/index.ts';
 import { grouped } from '../../lib/text.ts';
 import type { CommandContext, Given } from '../context.ts';
 import { type Parent, runs } from '../definition.ts';
@@ -9,12 +9,11 @@ import { jsonLine } from '../output.ts';
 import { onStall, Progress } from '../progress.ts';
 import { type Part, ProduceInput, type ProduceOptions, produceCommand } from './produce-input.ts';
 import { produceNonBlocking } from './produce-non-blocking.ts';
+import { Producers } from './produce-partitions.ts';
 import { hintAtTopic } from './topic-hint.ts';
 
 /** After a record has failed, how long to wait for the others. */
 const CLOSE_MS = 1000;
-/** Less than the client's default, because dlog also runs within the memory limit of a logger's container. */
-const MAX_QUEUED_BYTES = 4 * 1024 * 1024;
 /** Errors of a single record. */
 const RECORD_ERRORS: readonly string[] = ['record-too-large', 'body-too-large', 'invalid-record'];
 
@@ -61,7 +60,7 @@ async function produce(context: CommandContext<ProduceOptions>): Promise<void> {
 class Sending {
   readonly #context: CommandContext;
   readonly #input: ProduceInput;
-  readonly #producer: Producer;
+  readonly #producers: Producers;
   readonly #progress: Progress | null;
   readonly #failed = new AbortController();
   readonly #stalled = new AbortController();
@@ -76,11 +75,12 @@ class Sending {
   #count = 0;
   #first: number | null = null;
   #last = 0;
+  readonly #partitions = new Set<number>();
 
   constructor(context: CommandContext, input: ProduceInput, progress: Progress | null) {
     this.#context = context;
     this.#input = input;
-    this.#producer = new Producer({ ...context.options, maxQueuedBytes: MAX_QUEUED_BYTES });
+    this.#producers = new Producers(context);
     this.#progress = progress;
     this.#givenUp = AbortSignal.any([context.terminal.signal, this.#stalled.signal]);
     this.#over = AbortSignal.any([this.#givenUp, this.#failed.signal]);
@@ -96,29 +96,30 @@ class Sending {
     );
     const signal = this.#givenUp;
     // Also ends a wait for room.
-    signal.addEventListener('abort', () => void this.#producer.close({ signal }), { once: true });
+    signal.addEventListener('abort', () => void this.#producers.close(signal), { once: true });
     let fault: { readonly error: unknown } | null = null;
     try {
       for await (const part of this.#input.parts(this.#over)) {
-        if (this.#producer.full) await this.#producer.room();
+        const producer = this.#producers.take(part) ?? (await this.#producers.open(part, signal));
+        if (producer.full) await producer.room();
         this.#over.throwIfAborted();
-        this.#send(part);
+        this.#send(producer, part);
       }
     } catch (error) {
       fault = { error: this.#over.aborted ? this.#over.reason : error };
     }
     const limits = this.#over.aborted ? [signal, AbortSignal.timeout(CLOSE_MS)] : [signal];
-    await this.#producer.close({ signal: AbortSignal.any(limits) });
+    await this.#producers.close(AbortSignal.any(limits));
     endWatch();
     if (this.#failure !== null) throw this.#failure;
     if (fault !== null) throw fault.error;
   }
 
-  #send({ record, number, bytes }: Part): void {
+  #send(producer: Producer, { record, partition, number, bytes }: Part): void {
     this.sent += 1;
-    this.#producer.send(record).then(
+    producer.send(record).then(
       (acknowledgement) => {
-        this.#acknowledged(acknowledgement);
+        this.#acknowledged(acknowledgement, partition);
         this.#progress?.advance({ records: 1, bytes });
       },
       (error: unknown) => this.#fail(this.#placed(error, number)),
@@ -127,18 +128,21 @@ class Sending {
 
   get summary(): string {
     if (this.#first === null) return 'no record was acknowledged';
+    if (this.#partitions.size > 1)
+      return `${grouped(this.#count)} records acknowledged in ${this.#partitions.size} partitions`;
     return this.#count === 1
       ? `1 record acknowledged, offset ${this.#first}`
       : `${grouped(this.#count)} records acknowledged, offsets ${this.#first} to ${this.#last}`;
   }
 
-  #acknowledged({ offset, count, epoch }: Acknowledgement): void {
+  #acknowledged({ offset, count, epoch }: Acknowledgement, partition: number | undefined): void {
     const { invocation, terminal } = this.#context;
     this.settled += 1;
     this.#count += count;
     this.#first ??= offset;
     this.#last = offset + count - 1;
-    if (invocation.json) terminal.out(jsonLine({ offset, count, epoch }));
+    this.#partitions.add(partition ?? 0);
+    if (invocation.json) terminal.out(jsonLine({ partition, offset, count, epoch }));
   }
 
   /** Keeps the first failure, but an unknown outcome replaces a rejection. */

@@ -19,7 +19,7 @@ const trimCommand = (topics: Parent) =>
     )
     .argument('<name>', 'the topic', topic)
     .requiredOption('--below <offset>', 'the first offset to keep', wholeNumber(0, Number.MAX_SAFE_INTEGER))
-    .option('--partition <n>', 'the partition (default: 0)', wholeNumber(0, 999_999))
+    .option('--partition <n>', 'the partition; required if the topic has several', wholeNumber(0, 999_999))
     .addOption(yesOption())
     .addHelpText('after', example('dlog topics trim orders --below 1000'));
 
@@ -30,7 +30,9 @@ export const addTrimCommand = (topics: Parent): void =>
 
 async function trimTopic(context: Context, topic: string): Promise<void> {
   const { client, invocation, terminal } = context;
-  const { below, partition = 0, yes } = invocation.options;
+  const { below, partition: named, yes } = invocation.options;
+  // Without a name, the leader trims only a topic with one partition.
+  const partition = named ?? 0;
   const where = await clusterOf(context);
   const checked = await unlessForbidden(effectsOf(context, topic)).catch((error: unknown) => {
     // A follower may not have what a script has just written, so a script gets the leader's verdict.
@@ -42,7 +44,7 @@ async function trimTopic(context: Context, topic: string): Promise<void> {
     `delete the records of ${topic}, partition ${partition}, below offset ${below}`,
   ];
   await confirm(context, { where, effects });
-  const first = await client.deleteRecords(topic, below, { partition, signal: deadlineOf(context) });
+  const first = await client.deleteRecords(topic, below, { partition: named, signal: deadlineOf(context) });
   terminal.out(
     invocation.json
       ? jsonLine({ topic, partition, first })
@@ -50,10 +52,15 @@ async function trimTopic(context: Context, topic: string): Promise<void> {
   );
 }
 
-/** Rejects with one of `REFUSALS` if there is no such offset. */
+/** Rejects with partition-required, or with one of `REFUSALS` if there is no such offset. */
 async function effectsOf(context: Context, topic: string): Promise<string[]> {
-  const { below, partition = 0 } = context.invocation.options;
+  const { below, partition: named } = context.invocation.options;
   const { partitions } = await context.client.topic(topic, { signal: deadlineOf(context) });
+  if (named === undefined && partitions.length > 1)
+    throw new ClientError('partition-required', `${topic} has ${partitions.length} partitions`, {
+      outcome: 'refused',
+    });
+  const partition = named ?? 0;
   const offsets = partitions[partition];
   if (offsets === undefined)
     throw new ClientError('unknown-partition', `${topic} has no partition ${partition}`, {

@@ -66,7 +66,7 @@ export class Reader {
     const answer = await commitOnce(http, logger, {
       ...asked,
       topic,
-      partition: options.partition,
+      partition: options.partition ?? 0,
       timeoutMs: options.callTimeoutMs,
     });
     recorder.line({

@@ -47,7 +47,7 @@ test('no route appends to it, trims, changes or deletes it', async (t) => {
     ['POST', '/v1/logs', otlp, { ...JSON_BODY, 'dlog-topic': '__audit' }],
     ['POST', '/v1/logs', otlp, { ...JSON_BODY, 'dlog-topic': '__audit.{namespace}' }],
     ['POST', '/loki/api/v1/push', push, { ...JSON_BODY, 'x-scope-orgid': '__audit' }],
-    ['DELETE', `${topic}/records?below=0`],
+    ['DELETE', `${topic}/records?below=0&partition=0`],
     ['PATCH', topic, '{"settings":{"retention.ms":"1"}}', JSON_BODY],
     ['PATCH', topic, '{"settings":{"managed.by":"user"}}', JSON_BODY],
     ['PATCH', topic, '{"partitions":5}', JSON_BODY],
@@ -177,7 +177,7 @@ test("the rules for pods' lines and for topics do not open it, over HTTP or Kafk
     for (const path of [
       '/api/v1/search?topic=__audit',
       '/api/v1/search/counts?topic=__audit',
-      '/api/v1/topics/__audit/log',
+      '/api/v1/topics/__audit/log?partition=0',
       '/loki/api/v1/labels?topic=__audit',
     ])
       assert.equal((await get(token, path)).status, isAllowed ? 200 : 403, `${token} ${path}`);
