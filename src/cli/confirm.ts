@@ -12,22 +12,30 @@ export interface Plan {
   readonly effects: readonly string[];
 }
 
-export const yesOption = () => new Option('--yes', 'do not ask for confirmation');
+export const yesOption = () =>
+  new Option('--yes', 'do not ask for confirmation; required without a terminal');
 
 /**
- * Rejects with not-confirmed if the user declines. Scripts have no terminal and are not asked, but their logs get the plan too. A person
+ * Rejects with not-confirmed unless the user agrees, on a terminal or by --yes. The logs of scripts get the plan too. A person
  * may take long to answer, so start the action's deadline afterwards.
  */
 export async function confirm(
   { invocation, terminal }: CommandContext<{ readonly yes?: true | undefined }>,
   { where, effects }: Plan,
 ): Promise<void> {
-  const ask = invocation.options.yes ? null : terminal.confirm;
+  const { yes } = invocation.options;
+  const ask = yes ? null : terminal.confirm;
   // With --json, programs expect nothing but an error on stderr.
-  if (ask === null && invocation.json) return;
+  if (ask === null && invocation.json) {
+    if (yes) return;
+    throw new CliError('not-confirmed', `nothing was changed. In ${where}, this would ${effects.join('; ')}`);
+  }
   terminal.note(`In ${where}, this will:`);
   for (const effect of effects) terminal.note(`- ${effect}`);
-  if (ask !== null && !(await ask('Continue?'))) throw new CliError('not-confirmed', 'nothing was changed');
+  if (yes) return;
+  if (ask === null)
+    throw new CliError('not-confirmed', 'nothing was changed: there is no terminal to ask on');
+  if (!(await ask('Continue?'))) throw new CliError('not-confirmed', 'nothing was changed');
 }
 
 /** Names the loggers' cluster and how dlog reached it, because staging and production often have the same name. */

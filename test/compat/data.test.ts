@@ -218,7 +218,7 @@ describe('with its bucket', () => {
         ]),
       );
     assert.equal((await fetch(`${api}/api/v1/backups`, { method: 'POST' })).status, 200);
-    for (const flags of isRestored ? [['--take-over'], []] : [[]]) {
+    for (const flags of isRestored ? [['--take-over', '--yes'], []] : [[]]) {
       const { code, errors } = await runCli([...exportOf(url, table), ...flags], {
         environment: s3.environment,
       });

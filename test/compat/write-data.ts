@@ -242,7 +242,7 @@ async function addFormat9({ api }: LoggerProcess, table: string): Promise<void> 
   await exportTo(table);
   assert.equal(filesOfShop(), 2);
   await call(`${topics}/pods.${LEAK.namespace}/records?below=1`, 'DELETE');
-  await dlog('erase', `pods.${LEAK.namespace}`, '--table', table, '--url', api);
+  await dlog('erase', `pods.${LEAK.namespace}`, '--table', table, '--yes', '--url', api);
   for (let round = 0; round < BUSY_ROUNDS; round++) {
     await appendAs(`${topics}/busy/log`, 21, round, ['x'.repeat(FILLER_BYTES)]);
     await sleep(200);

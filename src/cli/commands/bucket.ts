@@ -81,7 +81,7 @@ const exportCommand = (bucket: Parent) =>
       worker,
     )
     .option('--take-over', 'instead of exporting, let a restored log take over the table of its original log')
-    .option('--yes', 'with --take-over, do not ask for confirmation')
+    .option('--yes', 'with --take-over, do not ask for confirmation; required without a terminal')
     .addHelpText(
       'after',
       examples(

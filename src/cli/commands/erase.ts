@@ -137,7 +137,11 @@ async function resume(context: CommandContext<Options>): Promise<Begun> {
   if (isNamed(scopeOf(options))) throw new CliError('usage', '--through, --deleted and --lost need a topic');
   const begun = await context.client.erasure({ signal: deadlineOf(context) });
   if (begun.topic === null) throw new CliError('usage', 'nothing was erased yet: name a topic');
-  if (options.table !== undefined) await checkTable(context, options.table, begun.topic);
+  if (options.table !== undefined) {
+    // The erasure was confirmed when it began, but perhaps not for this table.
+    const effects = tableEffectsOf(options.table, await checkTable(context, options.table, begun.topic));
+    if (effects.length > 0) await confirm(context, { where: await clusterOf(context), effects });
+  }
   return { topic: begun.topic, plan: null, begun };
 }
 

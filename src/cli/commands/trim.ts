@@ -37,7 +37,7 @@ async function trimTopic(context: Context, topic: string): Promise<void> {
   const checked = await unlessForbidden(effectsOf(context, topic)).catch((error: unknown) => {
     // A follower may not have what a script has just written, so a script gets the leader's verdict.
     const isRefusal = error instanceof ClientError && REFUSALS.includes(error.code);
-    if (isRefusal && (yes || terminal.confirm === null)) return null;
+    if (isRefusal && yes) return null;
     throw error;
   });
   const effects = checked ?? [

@@ -89,7 +89,7 @@ export async function eraseSecret(scene: Scene): Promise<string> {
   const { offset } = await untilFound(scene, namespace, '"connecting to"');
   const startMs = performance.now();
   const target = ['--url', scene.leader, '--token', scene.token];
-  const erase = ['erase', `pods.${namespace.name}`, '--through', String(offset), ...target];
+  const erase = ['erase', `pods.${namespace.name}`, '--through', String(offset), '--yes', ...target];
   const { code, output, errors } = await runCli(erase);
   assert.ok(code === 0 && /\berased\b/.test(output), `dlog erase ended with ${code}: ${output}${errors}`);
   const seconds = Math.round((performance.now() - startMs) / 1000);

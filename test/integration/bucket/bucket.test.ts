@@ -297,7 +297,16 @@ step('dlog writes a table once, and fails if it cannot', async () => {
   const [mark, ...files] = (await s3.keys(table)).sort();
   assert.match(mark, /\/_merged\/log-[^/]+\.0-of-1\.\d+\.\d{4}-\d\d-\d\d$/);
   assert.match(String(files), /^[^,]+\/topic=audit\/date=[^,]+\.0-1\.parquet$/);
-  const taken = await dlog('bucket', 'export', url, '--format=parquet', '--to', table, '--take-over');
+  const taken = await dlog(
+    'bucket',
+    'export',
+    url,
+    '--format=parquet',
+    '--to',
+    table,
+    '--take-over',
+    '--yes',
+  );
   assert.match(taken.output, /the table has no files of a log that log-\S+ was restored from/);
   const refused = await exportTo(`${import.meta.filename}/table`);
   assert.deepEqual([refused.code, refused.output], [1, '']);

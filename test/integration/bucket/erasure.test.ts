@@ -210,7 +210,7 @@ test('an erasure outlasts a failover, a member that is down, an old copy of a vo
     await down.wipe();
     if (isRestored) {
       cpSync(snapshot, down.dataDir, { recursive: true, verbatimSymlinks: true });
-      assert.equal((await runCli(['restore', down.dataDir])).code, 0);
+      assert.equal((await runCli(['restore', down.dataDir, '--yes'])).code, 0);
     }
     down.start();
     await eventually('the logger is done', async () => (await dlog('erase')).code === 0);
@@ -240,7 +240,7 @@ test('an erasure reaches the objects, the backups and the table, and a restore b
   assert.equal((await holders(filesIn(folder), SECRET)).length, 3);
 
   await deleteLeak(cluster);
-  await succeeds('erase', 'shop', '--table', table);
+  await succeeds('erase', 'shop', '--table', table, '--yes');
   assert.deepEqual(await copiesAt(url), []);
   assert.deepEqual(
     (await copiesAt(table)).filter((key) => key.includes('topic=shop')),
@@ -268,14 +268,22 @@ test('a bucket that keeps versions is named, also that of the table', async (t) 
   );
   const { client, dlog } = await start(t, { DLOG_BUCKET_URL: `s3://${Bucket}/logs` }, 1);
   await eventually('there is a backup', async () => (await client.status()).bucket?.backup);
-  const { code, errors } = await dlog('erase', 'gone', '--deleted');
+  const { code, errors } = await dlog('erase', 'gone', '--deleted', '--yes');
   assert.equal(code, 1);
   assert.match(errors, /leave a copy.*\ndlog: s3:\/\/versioned\/logs keeps versions of deleted objects/s);
   const url = s3.newUrl();
   const other = await start(t, { DLOG_BUCKET_URL: url }, 1);
   await produce(other, 'shop', [SECRET]);
   await exportTable(other, url, `s3://${Bucket}/table`);
-  const inTable = await other.dlog('erase', 'shop', '--through', '0', '--table', `s3://${Bucket}/table`);
+  const inTable = await other.dlog(
+    'erase',
+    'shop',
+    '--through',
+    '0',
+    '--table',
+    `s3://${Bucket}/table`,
+    '--yes',
+  );
   assert.equal(inTable.code, 1);
   assert.match(inTable.errors, /leave a copy.*\ndlog: s3:\/\/versioned\/table keeps versions/s);
 });
@@ -302,6 +310,8 @@ test('mistakes destroy nothing, one command trims and erases, and the table keep
   for (const [reason, ...args] of [
     [/no topic shpo/, 'shpo'],
     [/no trim or tombstone.*--through/s, 'shop'],
+    [/no terminal.*--yes/s, 'shpo', '--deleted'],
+    [/no terminal.*--yes/s, 'shop', '--through', '500', '--table', table],
     [/no offset 5000/, 'shop', '--through', '5000'],
     [/has no file of this log/, 'shop', '--through', '500', '--table', `${table}x`],
   ]) {
@@ -311,7 +321,7 @@ test('mistakes destroy nothing, one command trims and erases, and the table keep
   }
   assert.deepEqual(await stored(), before);
 
-  const command = ['erase', 'shop', '--through', '500', '--table', table];
+  const command = ['erase', 'shop', '--through', '500', '--table', table, '--yes'];
   const { code, errors, output } = await dlog(...command);
   assert.equal(code, 0, errors);
   assert.match(output, /erased shop below offset 501. Not reached: the expired offsets 0-499/);
@@ -355,7 +365,7 @@ test('what a tombstone has deleted leaves both indexes and the table, whichever 
       async () => (await found(logger, SECRET)) && (await placesOn(logger)) === 'log,search',
     );
   // After any erasure, the records have left the volumes, and so their index goes to the bucket.
-  await succeeds('erase', 'other', '--deleted');
+  await succeeds('erase', 'other', '--deleted', '--yes');
   await eventually('the bucket has an index', async () => (await kindsAt(url)).has('index'));
   await exportTable(cluster, url, table);
   assert.equal((await copiesAt(table)).length, 1);
@@ -363,7 +373,7 @@ test('what a tombstone has deleted leaves both indexes and the table, whichever 
   await produce(cluster, 'users', [{ key: `user-${LEAK}`, value: null }]);
   assert.notEqual((await cluster.leader()).id, older.id);
   const erased = /^erased the records that tombstones have deleted in users/m;
-  assert.match(await succeeds('erase', 'users', '--table', table), erased);
+  assert.match(await succeeds('erase', 'users', '--table', table, '--yes'), erased);
   assert.deepEqual([await copiesAt(url), await copiesAt(table)], [[], []]);
   for (const logger of loggers.all) {
     assert.deepEqual(await copiesOn(logger), []);
@@ -376,7 +386,7 @@ test('what a tombstone has deleted leaves both indexes and the table, whichever 
     { key: 'late', value: SECRET },
     { key: 'late', value: null },
   ]);
-  assert.match(await succeeds('erase', 'users'), erased);
+  assert.match(await succeeds('erase', 'users', '--yes'), erased);
   assert.deepEqual(await copiesAt(url), []);
   for (const logger of loggers.all) assert.deepEqual(await copiesOn(logger), []);
 });
@@ -386,7 +396,7 @@ test("a restored log erases in the lost log's folder and table, and can be resto
   const table = s3.newUrl();
   const cluster = await start(t, { DLOG_BUCKET_URL: url, DLOG_AUTO_RESTORE: 'true' }, 1);
   await leak(cluster);
-  await cluster.succeeds('erase', 'other', '--deleted');
+  await cluster.succeeds('erase', 'other', '--deleted', '--yes');
   await eventually('the bucket has an index', async () => (await kindsAt(url)).has('index'));
   await exportTable(cluster, url, table);
   const [logger] = cluster.loggers.all;
@@ -400,9 +410,9 @@ test("a restored log erases in the lost log's folder and table, and can be resto
     await cluster.client.backup();
   };
   await restore();
-  const erase = ['erase', 'shop', '--through', String(LEAK), '--table', table];
+  const erase = ['erase', 'shop', '--through', String(LEAK), '--table', table, '--yes'];
   assert.match((await cluster.dlog(...erase)).errors, /--take-over first/);
-  await exportTable(cluster, url, table, '--take-over');
+  await exportTable(cluster, url, table, '--take-over', '--yes');
   await deleteLeak(cluster);
   await cluster.succeeds(...erase);
   await exportTable(cluster, url, table);
@@ -427,9 +437,9 @@ test("deletions are remembered through a rollback, and the last release's dlog e
   await cluster.client.deleteRecords('trimmed', 1);
   await cluster.client.deleteTopic('gone');
   // Each erasure leaves only a snapshot of what came before it.
-  await cluster.succeeds('erase', 'other', '--deleted');
+  await cluster.succeeds('erase', 'other', '--deleted', '--yes');
   await restart(older.logger);
-  await cluster.succeeds('erase', 'another', '--deleted');
+  await cluster.succeeds('erase', 'another', '--deleted', '--yes');
   await cluster.client.deleteTopic('late');
   await restart();
   assert.match((await olderDlog('erase', 'gnoe')).errors, /no topic gnoe/);

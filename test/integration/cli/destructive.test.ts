@@ -55,7 +55,9 @@ test('deleting', async (t) => {
         ...refused('not-confirmed'),
         notes,
       });
-      assert.deepEqual(await dlog('topics delete orders orders', { token }), {
+      assert.deepEqual(await dlog('topics delete orders', { token }), { ...refused('not-confirmed'), notes });
+      assert.deepEqual(await dlog('topics delete orders --json', { token }), refused('not-confirmed'));
+      assert.deepEqual(await dlog('topics delete orders orders --yes', { token }), {
         code: null,
         output: 'deleted orders\n',
         notes,
@@ -71,6 +73,7 @@ test('deleting', async (t) => {
       ...refused('not-confirmed'),
       notes: [heading, '- delete the group billing', '- delete its offsets in bills, where its lag is 0'],
     });
+    assert.equal((await dlog('groups delete billing')).code, 'not-confirmed');
     const deleted = await dlog('groups delete billing --yes --json', { confirm: decline });
     assert.deepEqual(deleted, { code: null, output: '{"deleted":"billing"}\n', notes: [] });
     assert.deepEqual(await dlog('groups delete billing'), refused('no-such-group'));
@@ -83,8 +86,9 @@ test('deleting', async (t) => {
       /^dlog: loger-1 is not a member of the cluster/,
     );
     assert.equal((await dlog(`members remove ${id}`, { confirm: decline })).code, 'not-confirmed');
+    assert.equal((await dlog(`members remove ${id}`)).code, 'not-confirmed');
     assert.equal(JSON.parse((await dlog('members --json')).output).wanted, null);
-    const removed = await dlog(`members remove ${id}`, { token: operator });
+    const removed = await dlog(`members remove ${id} --yes`, { token: operator });
     assert.deepEqual(removed.notes.slice(0, 2), [heading, `- remove ${id} from the members`]);
     const again = await dlog(`members remove ${id}`);
     assert.equal(again.code, null);
@@ -114,16 +118,26 @@ test('restoring from a bucket, and taking its table over', async (t) => {
   assert.match((await dlog('restore', '--from', `${url}-typo`, data)).errors, /there is no backup/);
   assert.equal(existsSync(data), false);
   for (const _ of [1, 2]) assert.equal((await dlog('restore', '--from', url, data)).errors, '');
-  assert.match((await dlog('restore', '--from', backup, data)).errors, /- restore s3:\S+ instead of s3:/);
+  assert.equal((await dlog('restore', '--from', backup, data)).code, 64);
+  assert.match(
+    (await dlog('restore', '--from', backup, data, '--yes')).errors,
+    /- restore s3:\S+ instead of s3:/,
+  );
 
   const table = join(directory, 'table');
   assert.equal((await dlog('bucket', 'export', url, '--format=parquet', '--to', table)).code, 0);
   await backupOf({ DLOG_BUCKET_URL: restoredUrl, DLOG_RESTORE_FROM: url });
-  const takeOver = (source: string, to = table) =>
-    dlog('bucket', 'export', source, '--format=parquet', '--to', to, '--take-over');
+  const takeOver = (source: string, to = table, flags = ['--yes']) =>
+    dlog('bucket', 'export', source, '--format=parquet', '--to', to, '--take-over', ...flags);
   for (const typo of [`${table}-typo`, s3.newUrl()])
     assert.match((await takeOver(restoredUrl, typo)).errors, /has no files of a table/);
   assert.equal(existsSync(`${table}-typo`), false);
+  const unconfirmed = await takeOver(restoredUrl, table, ['--json']);
+  assert.equal(unconfirmed.code, 64);
+  assert.match(
+    JSON.parse(unconfirmed.errors).error.message,
+    /^nothing was changed. In the table .* would give log-/,
+  );
   const taken = await takeOver(restoredUrl);
   assert.match(taken.errors, /^In the table .*\n- give log-\S+ of the cluster taken-over the files of log-/);
   assert.match(taken.output, /now owns/);

@@ -27,7 +27,7 @@ test('a declared topic says that it comes back, and one that cannot be applied i
   assert.equal(created.code, 0, created.errors);
   const { settings } = await (await fetch(`${logger.api}/api/v1/topics/other`)).json();
   assert.deepEqual(settings, { 'retention.ms': '604800000' });
-  const { output } = await dlog('topics', 'delete', 'audit', 'other');
+  const { output } = await dlog('topics', 'delete', 'audit', 'other', '--yes');
   assert.match(output, /^deleted audit; it will come back empty.*\ndeleted other\n$/);
   await eventually('audit is back', exists);
 

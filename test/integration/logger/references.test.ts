@@ -31,9 +31,9 @@ const COMMANDS = [
   'topics',
   'produce a --topic orders',
   'tail --from 0 --topic orders',
-  'topics trim orders --below 1',
+  'topics trim orders --below 1 --yes',
   'groups',
-  'topics delete orders',
+  'topics delete orders --yes',
 ];
 
 /** A request, and the code of its error. */

@@ -35,7 +35,7 @@ test('dlog changes three members to five and back, and a producer sees no error'
   assert.deepEqual(idsIn(add.output), grown);
   await loggers.inSync(grown);
   await producer.more(SOME);
-  const remove = await runCli(['members', 'remove', 'logger-3', 'logger-4', '--json', ...at]);
+  const remove = await runCli(['members', 'remove', 'logger-3', 'logger-4', '--json', '--yes', ...at]);
   assert.equal(remove.code, 0, remove.errors);
   assert.deepEqual(idsIn(remove.output), first);
   for (const logger of added) assert.deepEqual(await logger.terminate(), { code: 0, signal: null });
@@ -53,7 +53,7 @@ test('a leader that is removed hands over first', async (t) => {
   const producer = SteadyProducer.start(t, loggers.apis);
   await producer.more(SOME);
   const leader = await loggers.inSync();
-  const remove = await runCli(['members', 'remove', leader.id, '--json', '--url', leader.api]);
+  const remove = await runCli(['members', 'remove', leader.id, '--json', '--yes', '--url', leader.api]);
   assert.equal(remove.code, 0, remove.errors);
   const rest = loggers.others(leader);
   assert.deepEqual(

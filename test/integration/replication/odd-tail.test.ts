@@ -103,7 +103,8 @@ test('an operator gives up the offset in doubt, and nothing else', async (t) => 
   const declined = runInProcess(['give-up', '2-2', '--url', behind.api], { confirm: async () => false });
   assert.equal((await declined.done).code, 'not-confirmed');
   assert.match(declined.notes.join('\n'), /^In the cluster .*offsets 2-2.*without logger-\d$/s);
-  assert.equal(JSON.parse((await giveUp('2-2')).output).leader, behind.id);
+  assert.equal(JSON.parse((await giveUp('2-2')).errors).error.code, 'not-confirmed');
+  assert.equal(JSON.parse((await giveUp('2-2', '--yes')).output).leader, behind.id);
   assert.equal(JSON.parse((await giveUp('2-2')).errors).error.code, 'leader-present');
   await fetch(`${behind.api}/api/v1/log`, { method: 'POST', body: 'later' });
   await loggers.inSync(loggers.all.map(({ id }) => id));

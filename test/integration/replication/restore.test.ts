@@ -38,7 +38,7 @@ async function deleteRegister({ cluster }: Loggers): Promise<void> {
 }
 
 async function renew({ dataDir }: LoggerProcess): Promise<string> {
-  const { code, output, errors } = await runCli(['restore', dataDir, '--json']);
+  const { code, output, errors } = await runCli(['restore', dataDir, '--json', '--yes']);
   assert.equal(code, 0, errors);
   return (JSON.parse(output) as { uid: string }).uid;
 }
@@ -104,15 +104,22 @@ test('two of three volumes are lost: on an operator’s request the third logger
     id,
     ...[...lost, survivor].flatMap(({ api }) => ['--url', api]),
   ];
-  assert.match((await runCli(rebuild(survivor.id))).errors, /the register in Consul is still there/);
+  assert.match(
+    (await runCli([...rebuild(survivor.id), '--yes'])).errors,
+    /the register in Consul is still there/,
+  );
   await deleteRegister(loggers);
   await eventually('it says what it waits for', () =>
     survivor.lines.some((line) => line.includes('the register in Consul is missing')),
   );
   assert.equal((await runInProcess(rebuild('loger-0')).done).code, 'no-such-member');
-  assert.equal((await runInProcess([...rebuild(survivor.id), '--empty']).done).code, 'rebuild-impossible');
+  assert.equal(
+    (await runInProcess([...rebuild(survivor.id), '--empty', '--yes']).done).code,
+    'rebuild-impossible',
+  );
   assert.equal((await runInProcess(rebuild(survivor.id), DECLINING).done).code, 'not-confirmed');
-  const { output, errors } = await runCli(rebuild(survivor.id));
+  assert.equal((await runInProcess(rebuild(survivor.id)).done).code, 'not-confirmed');
+  const { output, errors } = await runCli([...rebuild(survivor.id), '--yes']);
   assert.match(
     errors,
     new RegExp(`^In the cluster ${loggers.cluster} .* have: ${lost[0].id}, ${lost[1].id}\n$`, 's'),

@@ -51,7 +51,7 @@ test("after an erasure beside the last release and a rollback, each version's ex
   rows.push('living');
 
   await older.terminate();
-  const erase = ['erase', '--table', table, '--url', loggers.others(older)[0].api];
+  const erase = ['erase', '--yes', '--table', table, '--url', loggers.others(older)[0].api];
   assert.match((await dlog([...erase, 'shop', '--through', '500'])).errors, /is down/);
   assert.notDeepEqual(await holders(filesIn(older.dataDir), SECRET), []);
   older.start(released.logger);

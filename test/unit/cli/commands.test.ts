@@ -458,7 +458,7 @@ test('members are listed, added and removed; a change builds on the pending one'
   assert.match((await dlog(api, ['members'])).output, /^logger-0 /m);
   await dlog(api, ['members', 'add', 'logger-1', 'logger-2', 'logger-0']);
   assert.deepEqual(api.service.cluster.membership().wanted, ['logger-0', 'logger-1', 'logger-2']);
-  const { output } = await dlog(api, ['members', 'remove', 'logger-1', '--json']);
+  const { output } = await dlog(api, ['members', 'remove', 'logger-1', '--json', '--yes']);
   assert.deepEqual(JSON.parse(output).wanted, ['logger-0', 'logger-2']);
 });
 
@@ -475,7 +475,7 @@ test('an unfinished change of members says what is missing; a forbidden one is r
     },
     { times: 1 },
   );
-  const managed = await failing(api, ['members', 'remove', 'logger-1']);
+  const managed = await failing(api, ['members', 'remove', 'logger-1', '--yes']);
   assert.deepEqual([managed.code, managed.exitCode, managed.outcome], ['members-managed', 1, 'none']);
   assert.equal(managed.message, 'The replicas of the StatefulSet are the members');
   assert.match(managed.hint, /kubectl scale statefulset/);
@@ -508,7 +508,7 @@ test('topics are created, listed, written, read, measured and deleted', async (t
   const declined = start(api.url, ['topics', 'delete', 'orders'], '', null, false);
   assert.equal(((await declined.done) as CliError).code, 'not-confirmed');
   assert.match(declined.notes.join(), /delete the topic orders with \d+ records/);
-  assert.equal((await dlog(api, ['topics', 'delete', 'orders'])).output, 'deleted orders\n');
+  assert.equal((await dlog(api, ['topics', 'delete', 'orders', '--yes'])).output, 'deleted orders\n');
   assert.equal((await failing(api, ['tail', '--topic', 'orders'])).code, 'unknown-topic');
 });
 
@@ -531,8 +531,10 @@ test('a topic is trimmed only after a confirmation, and not beyond its end', asy
     const asked = start(api.url, args, '', null, true);
     assert.deepEqual([((await asked.done) as CliError).code, asked.questions], [code, []]);
   }
-  assert.equal((await dlog(api, trim(2))).output, 'test, partition 0, begins at offset 2\n');
-  assert.match((await dlog(api, trim(2))).notes.join(), /delete nothing/);
+  assert.equal((await failing(api, trim(2))).code, 'not-confirmed');
+  assert.deepEqual(await api.logger.values(), ['a', 'b', 'c']);
+  assert.equal((await dlog(api, [...trim(2), '--yes'])).output, 'test, partition 0, begins at offset 2\n');
+  assert.match((await dlog(api, [...trim(2), '--yes'])).notes.join(), /delete nothing/);
   assert.deepEqual(await api.logger.values(), ['c']);
 });
 
@@ -587,7 +589,7 @@ test('a group whose members have left without a commit has no lag, and can be de
   const membership = { kind: 'consumer', epoch: 1, members: [] } as const;
   await api.logger.command({ setMembers: { group: 'billing', membership } });
   assert.match((await dlog(api, ['groups'])).output, /^billing +Empty +0 +-$/m);
-  assert.equal((await dlog(api, ['groups', 'delete', 'billing'])).output, 'deleted billing\n');
+  assert.equal((await dlog(api, ['groups', 'delete', 'billing', '--yes'])).output, 'deleted billing\n');
   assert.equal((await failing(api, ['groups', 'delete', 'billing'])).code, 'no-such-group');
 });
 
@@ -636,7 +638,7 @@ test('a reset that does not fit one topic changes none, and a deleted group is g
   const { code, exitCode } = await failing(api, [...reset, '2']);
   assert.deepEqual([code, exitCode], ['offset-out-of-range', 1]);
   assert.match((await dlog(api, ['groups', 'describe', 'billing'])).output, /^test +0 +3 +3$/m);
-  assert.equal((await dlog(api, ['groups', 'delete', 'billing'])).output, 'deleted billing\n');
+  assert.equal((await dlog(api, ['groups', 'delete', 'billing', '--yes'])).output, 'deleted billing\n');
   assert.equal((await failing(api, ['groups', 'describe', 'billing'])).code, 'no-such-group');
 });
 
