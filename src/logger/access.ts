@@ -20,6 +20,8 @@ import type { LoggerContext } from './cluster.ts';
 import type { Check } from './health/checks.ts';
 import { kubernetesHooks } from './metrics/metrics.ts';
 
+const needsTokens = (config: LoggerConfig): boolean => config.apiTokensDir !== '' || config.kubernetesAccess;
+
 /** Null if no tokens are required. */
 export async function accessOf(
   context: LoggerContext,
@@ -29,7 +31,7 @@ export async function accessOf(
   const { apiTokensDir, remoteTokensDir, kubernetesAccess, metricsNeedToken } = context.config;
   if (remoteTokensDir !== '' && apiTokensDir === '')
     throw new ConfigError(['DLOG_REMOTE_TOKENS_DIR needs DLOG_API_TOKENS_DIR']);
-  if (apiTokensDir === '' && !kubernetesAccess) return null;
+  if (!needsTokens(context.config)) return null;
   return {
     tokens: await tokensOf(context, stack),
     reviews: kubernetesAccess ? await reviewsOf(context, service, stack) : undefined,
@@ -110,19 +112,23 @@ async function reviewsOf(
 }
 
 /** Without remote clusters, a name such as `remote-pods.mine` belongs to a user's own topic. */
-export const holdsPodLogs = ({ remoteTokensDir }: LoggerConfig, topic: string): boolean =>
+const holdsPodLogs = ({ remoteTokensDir }: LoggerConfig, topic: string): boolean =>
   isPodTopic(topic) || (remoteTokensDir !== '' && isRemoteTopic(topic));
+
+/** Reading the leader's output needs no token. The default topic may have been given the name of a topic for pod logs. */
+export const mayPrint = (config: LoggerConfig, topic: string, isDefault: boolean): boolean =>
+  !needsTokens(config) || (isDefault && !holdsPodLogs(config, topic));
 
 /** Empty unless the log has pods' lines and other machines can connect. A logger cannot know what a NetworkPolicy prevents. */
 export function openingsOf(config: LoggerConfig, topics: readonly string[]): Opening[] {
   if (isLoopback(config.apiHost) || !topics.some((topic) => holdsPodLogs(config, topic))) return [];
-  const needsTokens = config.apiTokensDir !== '' || config.kubernetesAccess;
+  const isClosed = needsTokens(config);
   const anyone = (port: number): string => `anyone who reaches port ${port}`;
   const all: readonly (readonly [isOpen: boolean, what: string, to: string, allows: string])[] = [
-    [!needsTokens, 'api', anyone(config.apiPort), 'read and delete all logs'],
-    [!needsTokens && config.kafkaPort !== 0, 'kafka', anyone(config.kafkaPort), 'read and delete all logs'],
+    [!isClosed, 'api', anyone(config.apiPort), 'read and delete all logs'],
+    [!isClosed && config.kafkaPort !== 0, 'kafka', anyone(config.kafkaPort), 'read and delete all logs'],
     [
-      needsTokens && !config.kubernetesAccess && !config.metricsNeedToken,
+      isClosed && !config.kubernetesAccess && !config.metricsNeedToken,
       'metrics',
       anyone(config.apiPort),
       'see the names and sizes of topics',
@@ -140,7 +146,7 @@ export function openingsOf(config: LoggerConfig, topics: readonly string[]): Ope
       'disturb elections',
     ],
     [
-      config.printRecords && !config.kubernetesAccess,
+      config.printRecords && !isClosed,
       'output',
       "anyone who may read the loggers' own output",
       'see lines of all namespaces',

@@ -28,7 +28,7 @@ import type { Searches } from '../search/index.ts';
 import type { Audit } from '../security/index.ts';
 import { Operator, randomTopicId, Service } from '../service/index.ts';
 import { VERSION } from '../version.ts';
-import { accessOf, holdsPodLogs, openingsOf } from './access.ts';
+import { accessOf, mayPrint, openingsOf } from './access.ts';
 import { type Agreements, agree } from './agreements/index.ts';
 import { keepSettingsOf } from './agreements/member-settings.ts';
 import { auditOf, auditTopicIn } from './audit.ts';
@@ -286,8 +286,9 @@ function serviceOf(
       out,
       stdout,
       linesPerSecond: config.printRate,
-      hides: (topic = defaultTopic.name) =>
-        (config.kubernetesAccess && holdsPodLogs(config, topic)) || topic === auditTopicIn(opened.log)?.name,
+      hides: (topic) =>
+        !mayPrint(config, topic ?? defaultTopic.name, topic === undefined) ||
+        (topic !== undefined && topic === auditTopicIn(opened.log)?.name),
       recordBytes: config.recordLimitBytes,
       now: realClock.now,
       after: realClock.after,

@@ -19,9 +19,9 @@ const distant = { tests: ['test/integration/lib/distant-servers.test.ts'] };
 
 export const REMOTE_MUTANTS = mutantsOf({
   'remote: the leader prints remote lines': [
-    START,
-    'holdsPodLogs(config, topic)',
-    "topic.startsWith('pods')",
+    ACCESS,
+    '(isDefault && !holdsPodLogs(config, topic))',
+    'true',
     logger,
   ],
   'remote: a refused request counts as a sign of life': [

@@ -41,22 +41,26 @@ test('loggers that let Kubernetes decide', async (t) => {
   const append = (user, topic, body) =>
     send(`${follower.api}/api/v1/topics/${topic}/lines`, { headers: as(user), body });
 
-  await t.test("a follower passes on a proxy's user, and the leader prints no line of a pod", async () => {
-    assert.equal((await append('team', 'pods.shop', 'forged')).status, 403);
-    for (const topic of ['pods.shop', 'orders', 'pods.bank', 'pods', 'last'])
-      await eventually(
-        'it is stored',
-        async () => (await append('admin', topic, `a line of ${topic}`)).status === 200,
+  await t.test(
+    "a follower passes on a proxy's user, and the leader prints only the default topic",
+    async () => {
+      assert.equal((await append('team', 'pods.shop', 'forged')).status, 403);
+      for (const topic of ['pods.shop', 'orders', 'pods.bank', 'pods', loggers.cluster])
+        await eventually(
+          'it is stored',
+          async () => (await append('admin', topic, `a line of ${topic}`)).status === 200,
+        );
+      const printed = () =>
+        leader.lines.flatMap((line) => /Received a line of ([\w.-]+)/.exec(line)?.[1] ?? []);
+      await eventually('the last line is printed', () => printed().includes(loggers.cluster));
+      assert.deepEqual(printed(), [loggers.cluster]);
+      assert.match(
+        follower.lines.join('\n'),
+        /"event":"audit","kind":"refusal","user":"team","proxy":"token:login"/,
       );
-    const printed = () => leader.lines.flatMap((line) => /Received a line of ([\w.]+)/.exec(line)?.[1] ?? []);
-    await eventually('the last line is printed', () => printed().includes('last'));
-    assert.deepEqual(printed(), ['orders', 'last']);
-    assert.match(
-      follower.lines.join('\n'),
-      /"event":"audit","kind":"refusal","user":"team","proxy":"token:login"/,
-    );
-    assert.equal((await send(`${leader.api}/metrics`)).status, 401);
-  });
+      assert.equal((await send(`${leader.api}/metrics`)).status, 401);
+    },
+  );
 
   await t.test(
     'a team reads only since its namespace was created, and nothing if that is unknown',

@@ -41,7 +41,7 @@ test('a logger with remote clusters', async (t) => {
   });
   const [logger] = loggers.all;
   const get = (path: string, token = 'admin') => send(`${logger.api}${path}`, { headers: as(token) });
-  for (const name of ['remote-pods.prod', 'remote-pods.staging', 'remote-pods.quiet', 'last']) {
+  for (const name of ['remote-pods.prod', 'remote-pods.staging', 'remote-pods.quiet']) {
     const body = JSON.stringify({ settings: { 'budget.bytes': -1, 'otlp.format': 'line' } });
     const headers = { ...as('admin'), 'content-type': 'application/json' };
     await send(`${logger.api}/api/v1/topics/${name}`, { method: 'PUT', headers, body });
@@ -71,7 +71,7 @@ test('a logger with remote clusters', async (t) => {
 
   await t.test('prints no line of a remote cluster', async () => {
     assert.deepEqual([await statusOfLines('prod'), await statusOfLines('staging')], [200, 200]);
-    await send(`${logger.api}/api/v1/topics/last/lines`, { headers: as('admin'), body: 'a line of last' });
+    await send(`${logger.api}/api/v1/lines`, { headers: as('admin'), body: 'a line of last' });
     const printed = () => logger.lines.flatMap((line) => /a line of (\w+)/.exec(line)?.[1] ?? []);
     await eventually('the last line is printed', () => printed().includes('last'));
     assert.deepEqual(printed(), ['last']);
