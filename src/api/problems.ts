@@ -55,7 +55,7 @@ function answerTo(
     return { code: 'redirected', answer: redirectTo({ ...leader, api }, url) };
   }
   const failure = leader === null ? loggerErrorOf(error) : leadsElsewhere(leader);
-  if (failure.code === 'internal') log.error({ err: error, method, url }, 'a request failed');
+  if (failure.code === 'internal') logFailure(log, error, method, url);
   return { code: failure.code, answer: problemAnswer(failure, method) };
 }
 
@@ -207,3 +207,8 @@ const rawAnswer = (status: number, body: string): string =>
     '',
     body,
   ].join('\r\n');
+
+/** Leaves out the URL's parameters, which may hold a query. */
+export function logFailure(log: ProblemParts['log'], error: unknown, method: string, url: string): void {
+  log.error({ err: error, method, url: url.split('?', 1)[0] }, 'a request failed');
+}

@@ -80,3 +80,6 @@ export interface Reviewer {
   namespaces(): Promise<string[]>;
   bindings(): AsyncIterable<Binding>;
 }
+
+/** The parameters that hold a query. The audit shows only digests of their text. */
+export const QUERY_PARAMETERS = ['q', 'query', 'match[]', 'share'];

@@ -20,7 +20,7 @@ export function auditTopicIn({ tables }: Pick<Log, 'tables'>): Topic | undefined
 
 /** Call it before the ports open: the last entries are sent after they have closed. */
 export function auditOf(
-  { config, out, opened }: LoggerContext,
+  { config, out, opened, material }: LoggerContext,
   { replicated, transport }: Cluster,
   appends: Appends,
   stack: AsyncDisposableStack,
@@ -58,5 +58,6 @@ export function auditOf(
     await Promise.race([trail.flush(), sleep(config.shutdownTimeoutMs / 10, undefined, { ref: false })]);
     trail.reportUnsent();
   });
-  return new Audit(log, config.audit, realClock.now, trail);
+  // The chart gives all loggers one key for replication. Whoever has it can copy the whole log anyway.
+  return new Audit(log, config.audit, realClock.now, trail, material.peerTls?.().key);
 }

@@ -5,8 +5,8 @@ import { LRUCache } from 'lru-cache';
 import { AUDIT_PARTITIONS } from '../contract/rbac.ts';
 import { messageOf } from '../errors.ts';
 import type { Clock } from '../lib/clock.ts';
-import { type AuditEntry, type AuditStore, USE_PERIOD_MS } from './audit.ts';
-import { readOf, storedDetailOf } from './audit-reads.ts';
+import { type AuditEntry, type AuditStore, partitionOf, USE_PERIOD_MS } from './audit.ts';
+import { readOf } from './audit-reads.ts';
 
 /** For each partition: about 1,500 entries. They fit into one call to the leader, even with three bytes for each character. */
 export const WAITING_CHARS_MAX = 512 * 1024;
@@ -29,12 +29,6 @@ class Queue {
   sending: Promise<void> | null = null;
 }
 
-function partitionOf({ kind, identity, action }: AuditEntry): (typeof AUDIT_PARTITIONS)[number] {
-  if (kind === 'refusal') return identity?.name ? 'refusals' : 'strangers';
-  // Every reader may change its groups, and consumers do so all the time.
-  return (kind === 'change' || kind === 'deletion') && !/Group|Offset/.test(action) ? 'changes' : 'uses';
-}
-
 export class AuditTrail implements AuditStore {
   readonly #parts: TrailParts;
   readonly #queues = AUDIT_PARTITIONS.map(() => new Queue());
@@ -55,10 +49,7 @@ export class AuditTrail implements AuditStore {
       if (line !== null)
         this.#warn(queue.leftOut, 'Too many audit entries wait, so new ones are only counted');
     } else if (partition !== 'uses' || this.#isNew(entry)) {
-      const detail = entry.asked && partition !== 'changes' && { detail: storedDetailOf(entry.asked) };
-      // A stranger could make each entry large.
-      const chosen = partition === 'strangers' ? { topics: [], detail: undefined } : detail;
-      const text = this.#textOf({ ...line, ...chosen });
+      const text = this.#textOf(line);
       queue.lines.push(text);
       queue.chars += text.length;
     }

@@ -1,8 +1,10 @@
-// The audit lines: who did what to which topics, and with which outcome. They go to the logger's own output, and never contain a token.
+// The audit lines: who did what to which topics, and with which outcome. The logger's output and the audit's topic get the same fields,
+// which contain neither a token nor the text of a query.
 import { LRUCache } from 'lru-cache';
 import type { Logger } from 'pino';
-import { AUDIT_TOPIC } from '../contract/rbac.ts';
+import { type AUDIT_PARTITIONS, AUDIT_TOPIC } from '../contract/rbac.ts';
 import { PARTITIONS_MAX } from '../limits.ts';
+import { digestKeyOf, storedDetailOf } from './audit-reads.ts';
 import type { Identity } from './permissions.ts';
 
 /** A `deletion` is a change that can delete records. A `use` reads or writes records by offset, which clients do all the time. */
@@ -15,7 +17,7 @@ export interface AuditEntry {
   /** The id of an operation of the HTTP API, or the name of one of Kafka's APIs. */
   readonly action: string;
   readonly topics: readonly string[];
-  /** The query, or what is changed. */
+  /** What is changed. It must not contain a query. */
   readonly detail?: string | undefined;
   /** The parameters of an HTTP request that say what it reads. */
   readonly asked?: URLSearchParams;
@@ -39,32 +41,49 @@ export interface AuditStore {
   add(entry: AuditEntry, line: object | null): boolean;
 }
 
+export function partitionOf({ kind, identity, action }: AuditEntry): (typeof AUDIT_PARTITIONS)[number] {
+  if (kind === 'refusal') return identity?.name ? 'refusals' : 'strangers';
+  // Every reader may change its groups, and consumers do so all the time.
+  return (kind === 'change' || kind === 'deletion') && !/Group|Offset/.test(action) ? 'changes' : 'uses';
+}
+
 export class Audit {
   /** If false, only deletions are logged. */
   readonly isOn: boolean;
   readonly #log: Pick<Logger, 'info'>;
   readonly #now: () => number;
   readonly #store: AuditStore | undefined;
+  readonly #digestKey: Buffer;
   /** By client, action and outcome: when each topic was last logged. */
   readonly #usedMs = new LRUCache<string, Map<string, number>>({ max: USES_MAX, maxSize: USED_TOPICS_MAX });
   /** Those without a user are counted apart, so that strangers cannot hide the refusals of users. */
   readonly #refusals = { known: { second: 0, count: 0 }, unknown: { second: 0, count: 0 } };
   #refusalsLeftOut = 0;
 
-  constructor(log: Pick<Logger, 'info'>, isOn: boolean, now: () => number, store?: AuditStore) {
+  /** `secret` keys the digests of queries. Without it, they are comparable only within this process. */
+  constructor(
+    log: Pick<Logger, 'info'>,
+    isOn: boolean,
+    now: () => number,
+    store?: AuditStore,
+    secret?: string,
+  ) {
     this.isOn = isOn;
     this.#log = log;
     this.#now = now;
     this.#store = store;
+    this.#digestKey = digestKeyOf(secret);
   }
 
   record(entry: AuditEntry): void {
-    const { kind, identity, address, action, topics: all, detail, outcome } = entry;
+    const { kind, identity, address, action, topics: all, outcome } = entry;
     if (!this.isOn && kind !== 'deletion') return;
     const user = identity?.requester ?? identity?.name ?? null;
     const topics = kind === 'use' ? this.#newlyUsed(`${user} ${address} ${action} ${outcome}`, all) : all;
     if (kind === 'use' && topics.length === 0) return;
     if (kind === 'refusal' && !this.#admitsRefusal(user)) return void this.#store?.add(entry, null);
+    // A stranger could make each entry large.
+    const isStranger = partitionOf(entry) === 'strangers';
     const fields = {
       event: 'audit',
       kind,
@@ -72,9 +91,9 @@ export class Audit {
       proxy: identity?.requester ? identity.name : identity?.proxy?.name,
       address,
       action,
-      topics: topics.slice(0, TOPICS_MAX).map((topic) => topic.slice(0, NAME_CHARS_MAX)),
+      topics: isStranger ? [] : topics.slice(0, TOPICS_MAX).map((topic) => topic.slice(0, NAME_CHARS_MAX)),
       moreTopics: topics.length > TOPICS_MAX ? topics.length - TOPICS_MAX : undefined,
-      detail: detail?.slice(0, DETAIL_CHARS_MAX),
+      detail: isStranger ? undefined : this.#detailOf(entry),
       outcome,
     };
     const msg = `${action} by ${user ?? address}: ${outcome}`;
@@ -82,6 +101,11 @@ export class Audit {
     const storedIn = this.#store?.add(entry, { ...fields, msg }) ? AUDIT_TOPIC : undefined;
     this.#log.info({ ...fields, refusalsLeftOut: this.#refusalsLeftOut || undefined, storedIn }, msg);
     this.#refusalsLeftOut = 0;
+  }
+
+  #detailOf(entry: AuditEntry): string | undefined {
+    if (entry.asked && partitionOf(entry) !== 'changes') return storedDetailOf(entry.asked, this.#digestKey);
+    return entry.detail?.slice(0, DETAIL_CHARS_MAX);
   }
 
   #newlyUsed(use: string, topics: readonly string[]): string[] {

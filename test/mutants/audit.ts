@@ -1,6 +1,7 @@
 // Faults that let a client forge, erase or hide entries of the audit, or that store what a user has searched for.
 import { mutantsOf, unit } from './faults.ts';
 
+const AUDIT = 'src/security/audit.ts';
 const CHANGES = 'src/service/topic-changes.ts';
 const TRAIL = 'src/security/audit-trail.ts';
 const WIRING = 'src/logger/audit.ts';
@@ -19,8 +20,19 @@ export const AUDIT_MUTANTS = mutantsOf({
     'Boolean(',
     topic,
   ],
-  'a leaked secret is stored again': ['src/security/audit-reads.ts', 'withoutText(value)', 'value', trail],
-  "a group's commits push out deletions": [TRAIL, ' && !/Group|Offset/.test(action)', '', trail],
+  'a leaked secret is stored again': [
+    'src/security/audit-reads.ts',
+    'withoutText(value, key)',
+    'value',
+    trail,
+  ],
+  'anybody can compute the digest of a query': [
+    'src/security/audit-reads.ts',
+    "'sha256', key)",
+    "'sha256', '')",
+    trail,
+  ],
+  "a group's commits push out deletions": [AUDIT, ' && !/Group|Offset/.test(action)', '', trail],
   'a search hides one in other topics': [TRAIL, 'result, topics]', 'result]', trail],
   'audit entries wait without a bound': [TRAIL, ' || queue.chars >= WAITING_CHARS_MAX', '', trail],
   "all audit entries share the strangers' partition": [
@@ -35,7 +47,7 @@ export const AUDIT_MUTANTS = mutantsOf({
     'appendHere(3',
     wiring,
   ],
-  "strangers push out users' refusals": [TRAIL, "identity?.name ? 'refusals' : ", '', wiring],
+  "strangers push out users' refusals": [AUDIT, "identity?.name ? 'refusals' : ", '', wiring],
   'a follower drops the audit entries that the leader refuses': [WIRING, 'problem !== null', 'false', wiring],
   'a follower drops audit entries while none leads': [
     WIRING,

@@ -11,7 +11,7 @@ import { placeInLine } from '../connections/line.ts';
 import type { ApiContext, IngestFormat } from '../context.ts';
 import { deliver } from '../leader/deliver.ts';
 import { redirectTarget } from '../leader/redirect.ts';
-import { type Answer, loggerErrorOf, problemAnswer, sendEarly } from '../problems.ts';
+import { type Answer, logFailure, loggerErrorOf, problemAnswer, sendEarly } from '../problems.ts';
 import { codingOf, receiveBody, refuseDeclaredSize } from '../request/body.ts';
 import { partitionIn, topicToWrite } from '../request/topics.ts';
 import { encode } from './batches.ts';
@@ -163,7 +163,7 @@ export function answerShipper(
 ): void {
   const { method, url } = request;
   const failure = shipperErrorOf(error, service);
-  if (failure.code === 'internal') log.error({ err: error, method, url }, 'a request failed');
+  if (failure.code === 'internal') logFailure(log, error, method, url);
   const problem = problemAnswer(failure, method);
   // A follower reads the code here, whatever form the body has.
   const answer = shape({ ...problem, headers: { ...problem.headers, 'dlog-error': failure.code } }, failure);

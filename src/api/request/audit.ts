@@ -1,6 +1,7 @@
 // The audit lines of the HTTP API. What a request is follows from its route's operation, so a new route is covered without any change here.
 // Successful appends have no line: there are too many.
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
+import { QUERY_PARAMETERS } from '../../contract/rbac.ts';
 import type { Audit, AuditKind } from '../../security/index.ts';
 import type { LoggerService } from '../../service/index.ts';
 import type { Operation } from '../openapi.ts';
@@ -13,16 +14,12 @@ const OPEN_AFTER_MS = 5000;
 const DELETING = /^(deleteTopic|deleteRecords|erase|alterTopic|rebuildRegister|giveUp)/;
 const SEARCHING = /^(search|loki)/;
 const REFUSALS: readonly string[] = ['unauthorized', 'forbidden', 'access-unavailable'];
-/** Only these are logged, since a client may put a token into another. */
+/** Only these and the queries are logged, since a client may put a token into another. */
 const PARAMETERS = [
-  'q',
-  'query',
-  'match[]',
   'field',
   'highest',
   'lowest',
   'distinct',
-  'share',
   'name',
   'group',
   'partition',
@@ -106,5 +103,5 @@ function detailOf({ query, params }: FastifyRequest, { form, command }: Notes) {
     });
   const words = pairsOf(PARAMETERS).map((pair) => pair.join('='));
   const detail = [...words, ...(command ? [command] : [])].join(' ') || undefined;
-  return { detail, asked: new URLSearchParams(pairsOf([...PARAMETERS, ...RANGE])) };
+  return { detail, asked: new URLSearchParams(pairsOf([...QUERY_PARAMETERS, ...PARAMETERS, ...RANGE])) };
 }

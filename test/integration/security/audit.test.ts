@@ -47,15 +47,15 @@ test('the audit has its own topic, in which searches and strangers cannot push o
 
   await t.test("a follower's entry arrives, and no search finds itself or stores its text", async () => {
     await call(follower, `search?topic=*&q=${SECRET}`);
-    const { id, user } = await entry('kind:search user:"token:admin"');
+    const { id, user, detail } = await entry('kind:search user:"token:admin"');
     assert.deepEqual([id, user], [follower.id, 'token:admin']);
     assert.deepEqual(await entries(SECRET), []);
     for (const token of [ADMIN, AUDITOR])
       for (const topic of ['*', '__*'])
         assert.deepEqual(rowsIn(await call(leader, `search?topic=${topic}`, token)), []);
-    assert.ok(
-      follower.lines.some((line) => line.includes(`"detail":"q=${SECRET}","outcome":"ok","storedIn"`)),
-    );
+    assert.match(detail, /^q=#[\da-f]{8} topic=\*$/);
+    assert.ok(follower.lines.some((line) => line.includes(`"detail":"${detail}","outcome":"ok","storedIn"`)));
+    for (const { lines } of loggers.all) assert.ok(!lines.some((line) => line.includes(SECRET)));
     assert.ok(!leader.lines.some((line) => line.includes('"topic":"__audit","partition"')));
   });
 

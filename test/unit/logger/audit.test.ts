@@ -49,7 +49,7 @@ async function audited({ log }, at, { isFull = false, hasLeader = true } = {}) {
     const out = pino({}, { write: (line) => printed.push(JSON.parse(line)) });
     const calls = { serve: (_, serve) => served.set(id, serve), call: (to, _, call) => served.get(to)(call) };
     return auditOf(
-      { config, out, opened: { log } },
+      { config, out, opened: { log }, material: { peerTls: () => ({ key: 'the private key' }) } },
       { replicated: { role }, transport: { calls } },
       appends,
       stack,

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { REFUSALS_PER_SECOND, USE_PERIOD_MS } from '../../../src/security/audit.ts';
-import { storedDetailOf } from '../../../src/security/audit-reads.ts';
+import { digestKeyOf, storedDetailOf } from '../../../src/security/audit-reads.ts';
 import { WAITING_CHARS_MAX } from '../../../src/security/audit-trail.ts';
 import { Audit, AuditTrail } from '../../../src/security/index.ts';
 import { Random, SEED } from '../../support/random.ts';
@@ -114,11 +114,12 @@ test('a page that stays open has an entry for each period, and so has a search t
 });
 
 test("an entry has a query's terms on the source, and digests of the rest", () => {
-  const detailOf = (name, query) => storedDetailOf(new URLSearchParams({ [name]: query }));
-  // printf hunter2 | sha256sum
-  assert.equal(detailOf('q', 'namespace:shop level:error hunter2'), 'q=namespace:shop level:error #f52fbd');
-  assert.equal(detailOf('q', '"hunter2" AND NOT pod:="web-0"'), 'q="#f52fbd" AND NOT pod:="web-0"');
-  assert.equal(detailOf('query', '{app="web"} |= `hunter2`'), 'query={app="web"} |= `#f52fbd`');
+  const detailOf = (name, query) =>
+    storedDetailOf(new URLSearchParams({ [name]: query }), Buffer.from('key'));
+  // printf hunter2 | openssl dgst -sha256 -hmac key
+  assert.equal(detailOf('q', 'namespace:shop level:error hunter2'), 'q=namespace:shop level:error #05d210d8');
+  assert.equal(detailOf('q', '"hunter2" AND NOT pod:="web-0"'), 'q="#05d210d8" AND NOT pod:="web-0"');
+  assert.equal(detailOf('query', '{app="web"} |= `hunter2`'), 'query={app="web"} |= `#05d210d8`');
   const random = new Random(SEED);
   const forms = [
     'S',
@@ -132,10 +133,35 @@ test("an entry has a query's terms on the source, and digests of the rest", () =
   ];
   for (let round = 0; round < 500; round += 1) {
     const secret = random.bytes(random.whole(8, 40)).toString(random.pick(['hex', 'base64', 'base64url']));
-    const detail = detailOf(random.pick(['q', 'query', 'match[]']), random.pick(forms).replace('S', secret));
+    const detail = detailOf(
+      random.pick(['q', 'query', 'match[]', 'share']),
+      random.pick(forms).replace('S', secret),
+    );
     for (let at = 0; at + 7 <= secret.length; at += 1)
       assert.ok(!detail.includes(secret.slice(at, at + 7)), `${detail} has a part of ${secret}`);
   }
+});
+
+test('digests are equal only for the same text and the same secret', () => {
+  const digest = (secret, q = 'hunter2') => storedDetailOf(new URLSearchParams({ q }), digestKeyOf(secret));
+  assert.equal(digest('one'), digest('one'));
+  const others = [digest('one'), digest('one', 'hunter3'), digest('two'), digest(), digest()];
+  assert.equal(new Set(others).size, others.length);
+});
+
+test('the output has the same fields as the topic, and no text of a query', async () => {
+  const { search, record, pass, stored, printed } = auditing();
+  const asked = new URLSearchParams('q=hunter2&share=hunter3');
+  record('deletion', 'deleteRecords', { asked, detail: 'below=7' });
+  search('searchStatistics', String(asked));
+  for (const identity of [{ name: 'ada' }, null]) record('refusal', 'search', { asked, identity });
+  await pass();
+  assert.deepEqual(
+    JSON.parse(JSON.stringify(printed.map(({ storedIn: _, ...fields }) => fields))),
+    stored.flat().map(({ time: _, id: __, msg: ___, ...fields }) => fields),
+  );
+  assert.equal(printed[0].detail, 'below=7');
+  assert.doesNotMatch(JSON.stringify(printed), /hunter/);
 });
 
 test('only what needs the role operate shares a partition with deletions, and each change is stored', async () => {

@@ -179,8 +179,8 @@ test('searches, refusals and changes have audit lines, without tokens', async ()
     ],
   );
   assert.deepEqual(
-    [0, 1, 4].map((at) => own[at].detail),
-    ['q=hello', 'query={pod="a"}', body],
+    [0, 1, 4].map((at) => own[at].detail.replace(/#[\da-f]{8}/, '#')),
+    ['q=# topic=pods*', 'query={pod="a"}', body],
   );
   assert.doesNotMatch(JSON.stringify(lines), /secret|unheard-of|token:nodes/);
 });
