@@ -12,6 +12,7 @@ const TAILS = 'src/api/ingest/repeats/tails.ts';
 
 const repeats = unit('api/ingest/repeats');
 const tails = unit('api/ingest/tails');
+const pushes = unit('api/loki/repeats');
 const twins = unit('api/ingest/repeats-twins');
 
 const FAULTS: Faults = {
@@ -32,6 +33,8 @@ const FAULTS: Faults = {
     repeats,
   ],
   'a request outlasts its epoch': [INGEST, 'attempt.parts.epoch !== service.cluster.epoch', 'false', repeats],
+  'a push without times counts as a retry': [SENDERS, 'if (!hasUntimed) ', '', pushes],
+  'deleted records cancel a push': [SENDERS, 'lastOffset >= log.offsets.first', 'lastOffset >= 0', pushes],
   'tails: uncommitted records count': [TAILS, 'to > log.offsets.commit', 'false', tails],
   'tails: a record of this epoch is inherited': [TAILS, 'baseOffset >= to', 'baseOffset > to', tails],
   'tails: records are read twice': [TAILS, 'tail.from = from;', '', tails],

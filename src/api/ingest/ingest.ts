@@ -31,6 +31,8 @@ export interface Ingest {
   readonly partition: number;
   /** Names a collector, whose repeated requests and lines are stored once. */
   readonly sender?: string | undefined;
+  /** Its sender has no name, and an equal body is a repeat all the same. */
+  readonly isKnownByBody?: boolean;
   /** Adds the records of the body to their destinations, and returns how many were too large. */
   readonly read: (body: Buffer, router: Router) => Steps<number>;
   readonly answer: (stored: AppendResult, oversized: number, recordBytes: number) => Answer;
@@ -98,10 +100,11 @@ async function storeOnce(
   const main = await topicToWrite(job.topic, service);
   const run = (attempt?: Attempt): Promise<Outcome> =>
     storeBody(body, job, { main, attempt }, admitted, context);
-  if (!job.sender) return run();
+  if (!job.sender && !job.isKnownByBody) return run();
   const { epoch } = service.cluster;
   // With the topic in the name, nobody can affect the lines of a topic that they may not write to.
   const name = [main.topicId, job.isByNamespace, job.partition, job.sender].join(' ');
+  if (!job.sender) return senders.onceUnnamed(name, body, epoch, run);
   const outcome = await senders.once(name, body, epoch, run);
   return outcome ?? { answer: job.answer({ offset: 0, count: 0, epoch }, 0, limits.recordBytes), count: 0 };
 }
@@ -138,10 +141,12 @@ async function storeBody(
   // This logger may lead again. It would then find these lines neither in its memory nor among the earlier leaders'.
   if (attempt && attempt.parts.epoch !== service.cluster.epoch) throw new LoggerError('not-leader');
   const batches = attempt?.withReceipts(stored, log) ?? stored;
-  const result =
+  const storing =
     stored.length === 0
       ? { offset: log.offsets.commit, count: 0, epoch: service.cluster.epoch }
-      : await store(batches, service.topics).catch(isByNamespace ? throwRetryable : null);
+      : store(batches, service.topics).catch(isByNamespace ? throwRetryable : null);
+  attempt?.parts.onProposed?.(attempt, log);
+  const result = await storing;
   for (const topicId of new Set(stored.map((batch) => batch.log.topicId))) searches.indexTopic(topicId);
   if (oversized > 0) onOversized(format, oversized);
   return { answer: answer(result, oversized, destinations.main.recordBytes), count: result.count };

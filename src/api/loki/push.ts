@@ -5,7 +5,10 @@ import { LoggerError } from '../../errors.ts';
 import type { Steps } from '../../lib/turns.ts';
 import { BODY_MAX_BYTES } from '../../limits.ts';
 import type { RecordSink } from '../ingest/batches.ts';
+import type { Router } from '../ingest/destinations.ts';
 import { addTruncated } from '../ingest/lines.ts';
+import { NO_CONTAINER } from '../ingest/repeats/container.ts';
+import { timedEntryOf } from '../ingest/repeats/signature.ts';
 
 /** Names and values, in UTF-8. */
 export type Pairs = (readonly [Buffer, Buffer])[];
@@ -46,17 +49,38 @@ function headersOf(prefix: string, pairs: Pairs): Pairs {
     .map(([name, value]) => [Buffer.from(prefix + name), value]);
 }
 
+/** Takes the entries of a push in their order. True if an earlier attempt of that push has stored the entry. */
+type IsRepeat = (entry: PushedEntry) => Steps<boolean>;
+
+export function repeatsIn(router: Router): IsRepeat {
+  const { repeats } = router.main;
+  let index = -1;
+  return function* ({ line, nanos }) {
+    if (repeats === undefined) return false;
+    index += 1;
+    if (nanos === 0n) repeats.noteUntimed();
+    if (nanos === 0n || !repeats.compares) return !repeats.isNew(index);
+    const text = timedEntryOf(line, nanos);
+    // The time tells how far back the log is read, and a sender may give any.
+    router.waiting = repeats.preparation({ ...text, timeMs: Math.min(text.timeMs, Date.now()) });
+    if (router.waiting !== null) yield;
+    return !repeats.isNewLine(index, text, NO_CONTAINER);
+  };
+}
+
 export class PushWriter {
   truncated = 0;
   readonly #recordBytes: number;
   readonly #sink: RecordSink;
+  readonly #isRepeat: IsRepeat | undefined;
   readonly #headers = new HeaderWriter();
   #labels: Pairs = [];
   #sizeBytes = 0;
 
-  constructor(recordBytes: number, sink: RecordSink) {
+  constructor(recordBytes: number, sink: RecordSink, isRepeat?: IsRepeat) {
     this.#recordBytes = recordBytes;
     this.#sink = sink;
+    this.#isRepeat = isRepeat;
   }
 
   *beginStream(labels: Pairs): Steps<void> {
@@ -64,9 +88,11 @@ export class PushWriter {
     yield* this.#count(0);
   }
 
-  *add({ nanos, line, metadata }: PushedEntry): Steps<void> {
+  *add(entry: PushedEntry): Steps<void> {
+    const { nanos, line, metadata } = entry;
     if (nanos < 0n || nanos > NANOS_MAX)
       throw malformed(`the time ${nanos} is not in nanoseconds since 1970`);
+    if (this.#isRepeat && (yield* this.#isRepeat(entry))) return yield* this.#count(0);
     const headers = this.#headers;
     headers.clear();
     headers.add(TIME, Buffer.from(String(nanos || BigInt(Date.now()) * 1_000_000n)));

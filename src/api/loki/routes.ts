@@ -13,7 +13,7 @@ import { type Answerer, CATEGORIZE } from './answers.ts';
 import { handshakeOf, routeUpgrades, TAIL_ROUTE } from './handshake.ts';
 import { PUSH, READS, TAIL } from './operations.ts';
 import { Parameters, tenantOf } from './parameters.ts';
-import { PushWriter } from './push.ts';
+import { PushWriter, repeatsIn } from './push.ts';
 import { readJsonPush } from './push-json.ts';
 import { LokiQueries } from './queries.ts';
 
@@ -88,8 +88,9 @@ async function push(
     producer: null,
     topic: tenantOf(request),
     partition: 0,
-    *read(body, { main: { recordBytes, sink } }) {
-      const writer = new PushWriter(recordBytes, sink);
+    isKnownByBody: true,
+    *read(body, router) {
+      const writer = new PushWriter(router.main.recordBytes, router.main.sink, repeatsIn(router));
       yield* readPush(body, writer, bodyBytes);
       return writer.truncated;
     },

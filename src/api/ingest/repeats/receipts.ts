@@ -9,6 +9,8 @@ import { LoggerError } from '../../../errors.ts';
 import type { OfferedBatch, PartitionLog } from '../../../service/index.ts';
 import { type Finder, Tails } from './tails.ts';
 
+export type Receipt = NonNullable<ReturnType<PartitionLog['producer']>>;
+
 export interface RequestId {
   readonly sender: bigint;
   /** Below SEQUENCE_MODULUS. */
@@ -33,10 +35,15 @@ export function writeReceipt(
   });
 }
 
-/** Returns the `records` of the request's last receipt, or 0. Throws not-ready while that may still be lost. */
-export function readReceipt(log: PartitionLog, { sender, hash }: RequestId): number {
+/** Null unless the sender's last receipt is for this request. */
+export function lastReceipt(log: PartitionLog, { sender, hash }: RequestId): Receipt | null {
   const last = log.producer(sender);
-  if (last?.lastSequence !== hash) return 0;
+  return last?.lastSequence === hash ? last : null;
+}
+
+/** Returns the `records` of a receipt, or 0. Throws not-ready while that may still be lost. */
+export function readReceipt(log: PartitionLog, last: Receipt | null): number {
+  if (last === null) return 0;
   if (last.lastOffset >= log.offsets.commit)
     throw new LoggerError('not-ready', 'the first attempt of this request is not committed yet');
   return recordsIn(last.epoch);

@@ -33,7 +33,8 @@ test('JSON and protobuf store the same entry, whatever their coding and the orde
   const binary = snappy(
     field(1, protobufEntry(1, 7, 'für "Zoë"\n', { 'trace.id': 'a1' }), field(1, '{app="web", job="x\\"y"}')),
   );
-  const { url, appends } = await startApi(t);
+  const { url, appends, service } = await startApi(t);
+  const rows: string[] = [];
   for (const [body, headers] of [
     [json, JSON_BODY],
     [gzipSync(json), { ...JSON_BODY, 'content-encoding': 'gzip' }],
@@ -43,13 +44,15 @@ test('JSON and protobuf store the same entry, whatever their coding and the orde
     [binary, { ...PROTOBUF, 'content-encoding': 'snappy' }],
     [gzipSync(binary), { 'content-encoding': 'gzip' }],
   ]) {
+    // The earlier record would make an equal body a retry.
+    const records = `${url}/api/v1/topics/${service.topics.default.name}/records`;
+    if (rows.length > 0) await send(`${records}?below=${rows.length}`, { method: 'DELETE' });
     const { status, text } = await post(url, body, headers);
     assert.deepEqual([status, text], [204, '']);
+    for (const row of rowsOf(await send(`${url}/api/v1/log?from=${rows.length}`)))
+      rows.push(JSON.stringify({ value: row.value, headers: row.headers }));
   }
   assert.equal(appends[0].records, 1);
-  const rows = rowsOf(await send(`${url}/api/v1/log`)).map(({ value, headers }) =>
-    JSON.stringify({ value, headers }),
-  );
   assert.deepEqual(rows, Array(7).fill(rows[0]));
   assert.deepEqual(await found(url), [
     {
