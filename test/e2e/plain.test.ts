@@ -121,7 +121,7 @@ describe('the plain install', () => {
       });
       assert.deepEqual(values, ['order 1']);
       await assert.rejects(admin.deleteTopics({ topics: ['orders'] }), {
-        type: 'TOPIC_AUTHORIZATION_FAILED',
+        type: 'CLUSTER_AUTHORIZATION_FAILED',
       });
       assert.doesNotMatch(await stack.namespace.kubectl(['logs', LEADER, '--tail=-1']), /order 1/);
     },
