@@ -6,12 +6,11 @@ import { folderOf } from './keys.ts';
 import { Objects } from './objects.ts';
 import type { Stores } from './store.ts';
 
-/** The expiry of the consumer groups counts from `nowMs`. */
-export async function seedOf(stores: Stores, { url, backup }: Found, nowMs = backup.timeMs): Promise<Seed> {
+export async function seedOf(stores: Stores, { url, backup }: Found): Promise<Seed> {
   const { key, offset, epoch, timeMs, tables } = backup;
   const snapshot = await new Objects(stores, url, backup).read(tables);
   // Without owners, the new log takes a folder of its own.
   const state = { url, folder: folderOf(key), owners: [], backup: key, savedBelow: offset, timeMs };
   const name = backup.partitions.find(({ isDefault }) => isDefault)?.topic ?? backup.cluster;
-  return { first: offset, epochEntry: epoch, snapshot: await restoredTables(snapshot, state, name, nowMs) };
+  return { first: offset, epochEntry: epoch, snapshot: await restoredTables(snapshot, state, name) };
 }

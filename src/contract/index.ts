@@ -196,8 +196,7 @@ const PROGRESS = {
   lag: { ...count, description: 'Offsets from `offset` to `end` that retention has not deleted' },
   committed: {
     type: 'boolean',
-    description:
-      'False if a member subscribes to the topic, but the group has no offset there: `offset` is then the first record',
+    description: 'False if the group has no offset there: `offset` is then the first record',
   },
 } as const;
 
@@ -214,8 +213,7 @@ const GROUP = object({
         partitions: {
           type: 'array',
           items: object({ partition: count, ...PROGRESS }, ['committed']),
-          description:
-            'If the topic has several: those that the group reads. The numbers of the topic are their sums',
+          description: 'All partitions, if the topic has several. The numbers of the topic are their sums',
         },
       },
       ['committed', 'partitions'],

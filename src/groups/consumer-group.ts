@@ -217,7 +217,7 @@ export class ConsumerGroup {
         ? sizeOf(request)
         : sizeOf(next) - sizeOf(subscriptionOf(known, UNCHANGED)) + metadataBytes;
     const size = { members: members.length, bytes: sizeOf(members) };
-    this.#parts.room.checkMember(size, { members: known === undefined ? 1 : 0, bytes });
+    this.#parts.room.checkMember(this.id, size, { members: known === undefined ? 1 : 0, bytes });
   }
 
   #join(request: ConsumerHeartbeat): Member {
@@ -310,7 +310,7 @@ export class ConsumerGroup {
     const topics = this.#parts.topics();
     if (this.#assignedTopics === topics || this.#isAssigning) return;
     // Each new topic would otherwise enlarge every group whose pattern matches it, without a limit.
-    if (this.#assignedTopics !== null && this.#parts.room.isOverfull) return;
+    if (this.#assignedTopics !== null && this.#parts.room.staysOverfull(this.id)) return;
     // A member cannot have epoch 0, which stands for joining.
     const isFirst = this.#epoch === 0;
     if (isFirst) this.#epoch = 1;

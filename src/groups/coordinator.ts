@@ -13,6 +13,7 @@ import {
 import { ConsumerGroup, type ConsumerGroupParts } from './consumer-group.ts';
 import { type ConsumerHeartbeat, type ConsumerState, checkHeartbeat, JOINING } from './consumer-heartbeat.ts';
 import { subscribedTopics } from './consumer-protocol.ts';
+import { Eviction, isAbandoned } from './eviction.ts';
 import { OffsetChanges } from './offset-changes.ts';
 import { partitionKey, type TopicPartition } from './partitions.ts';
 import { compilePattern } from './pattern.ts';
@@ -34,7 +35,9 @@ const SESSION_TIMEOUT_MAX_MS = 30 * 60_000;
 const ID_MAX_CHARS = 249;
 /** Clients offer one to five. */
 const PROTOCOLS_MAX = 32;
-/** Reads postpone the expiry of a group at most this often, because each time costs a record. */
+/** A warning names this many evicted groups. */
+const NAMED_MAX = 20;
+/** Reads mark a group as used at most this often, because each time costs a record. */
 export const GROUP_RENEWAL_MS = 3600 * 1000;
 
 export interface CoordinatorParts extends GroupParts {
@@ -45,6 +48,7 @@ export interface CoordinatorParts extends GroupParts {
   confirmLeadership(): Promise<void>;
   /** The time that a record would get now. */
   logTimeMs(): number;
+  warn(fields: object, text: string): void;
 }
 
 export type Group = ClassicGroup | ConsumerGroup;
@@ -59,6 +63,7 @@ export interface GroupSummary {
 export class Coordinator {
   readonly #parts: CoordinatorParts;
   readonly #room: Room;
+  readonly #eviction: Eviction;
   readonly #offsetChanges: OffsetChanges;
   readonly #groupParts: ConsumerGroupParts;
   /** Groups that have members. All others are only in the table. */
@@ -71,12 +76,13 @@ export class Coordinator {
 
   constructor(parts: CoordinatorParts) {
     this.#parts = parts;
-    this.#room = new Room(parts.table);
+    this.#room = new Room(parts.table, (bytes, spared) => this.#evict(bytes, spared));
+    this.#eviction = new Eviction(parts.table);
     this.#offsetChanges = new OffsetChanges(parts.table);
     this.#groupParts = {
       ...parts,
       room: this.#room,
-      store: (commands) => this.#room.whileStoring(commands, parts.store(commands)),
+      store: (commands) => this.#store(commands),
       after: (ms, run) => afterInTurn(parts, ms, run),
     };
     for (const id of parts.table.ids()) if (parts.table.idleSinceMs(id) === null) this.#unrestored.add(id);
@@ -97,7 +103,7 @@ export class Coordinator {
       return joinAsClassic(found, request, this.#parts);
     const known = found?.kind === 'classic' ? found : null;
     if (request.memberId !== '' && known === null) throw new GroupRefusal('UNKNOWN_MEMBER_ID');
-    this.#checkRoom(known, request);
+    this.#checkRoom(id, known, request);
     const group = known ?? this.#activate(this.#createClassic(id));
     try {
       return group.join(request);
@@ -115,7 +121,7 @@ export class Coordinator {
         'GROUP_MAX_SIZE_REACHED',
         `The assignments of a group may take ${GROUP_ASSIGNMENTS_MAX_BYTES} bytes`,
       );
-    if (this.#room.isOverfull && sizeBytes > assignedBytes(group.members.values()))
+    if (sizeBytes > assignedBytes(group.members.values()) && this.#room.staysOverfull(id))
       throw new GroupRefusal('GROUP_MAX_SIZE_REACHED', 'There are too many groups and members');
     return group.sync(request);
   }
@@ -167,8 +173,8 @@ export class Coordinator {
     else if (generation >= 0)
       throw new GroupRefusal(table.has(id) ? 'UNKNOWN_MEMBER_ID' : 'GROUP_ID_NOT_FOUND');
     if (sent.length === 0) return store([]);
-    const offsets = this.#offsetChanges.among(id, sent, this.#parts.logTimeMs());
-    if (!this.#room.fits(table.growthOf(id, offsets)))
+    const offsets = this.#offsetChanges.among(id, sent);
+    if (!this.#room.makeFor(id, table.growthOf(id, offsets)))
       throw new GroupRefusal('INVALID_COMMIT_OFFSET_SIZE', 'There are too many groups and offsets');
     await this.#offsetChanges.whileStoring(id, store([{ commitOffsets: { group: id, offsets } }]));
   }
@@ -196,11 +202,15 @@ export class Coordinator {
     return this.#parts.table.offsets(id);
   }
 
-  /** Postpones the expiry of a group without members, whose readers have nothing to commit while their topic is quiet. */
+  /** Marks a group without members as used. Its readers have nothing to commit while their topic is quiet. */
   async renew(id: string): Promise<void> {
     const sinceMs = this.#parts.table.idleSinceMs(id);
     if (sinceMs === null || this.#parts.logTimeMs() - sinceMs < GROUP_RENEWAL_MS) return;
     if (!this.#changing.has(id)) await this.#change(id, { commitOffsets: { group: id, offsets: [] } });
+  }
+
+  isAbandoned(id: string): boolean {
+    return !this.#active.has(id) && isAbandoned(this.#parts.table, id, this.#parts.logTimeMs());
   }
 
   /**
@@ -339,11 +349,42 @@ export class Coordinator {
     return group;
   }
 
+  /** As `GroupParts.store`, for the commands of one group. */
+  async #store(commands: readonly GroupCommand[]): Promise<void> {
+    const parts = this.#parts;
+    const [first] = commands;
+    const id = (first?.commitOffsets ?? first?.setMembers ?? first?.deleteOffsets)?.group;
+    const restating = id === undefined ? [] : this.#offsetChanges.restating(id, parts.logTimeMs());
+    const restated = restating.map((command) => parts.store([command]));
+    const stored = this.#room.whileStoring(commands, parts.store(commands));
+    if (id === undefined || restated.length === 0) return stored;
+    await this.#offsetChanges.whileStoring(id, Promise.all([...restated, stored]));
+  }
+
+  #evict(bytes: number, spared: string): void {
+    const isInUse = (id: string): boolean =>
+      id === spared || this.#active.has(id) || this.#offsetChanges.isPending(id);
+    const evicted = this.#eviction.take(bytes, this.#parts.logTimeMs(), isInUse);
+    if (evicted.length === 0) return;
+    // A group whose deletion fails is found again by a later scan.
+    const deleted = Promise.allSettled(
+      evicted.map(({ group }) => this.#change(group, { deleteGroup: group })),
+    );
+    const freedBytes = evicted.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
+    void this.#room.whileEvicting(freedBytes, deleted);
+    const groups = evicted.filter(({ hasOffsets }) => hasOffsets).map(({ group }) => group);
+    if (groups.length > 0)
+      this.#parts.warn(
+        { count: groups.length, groups: groups.slice(0, NAMED_MAX) },
+        'The table of consumer groups is full, so the longest unused groups are deleted with their offsets',
+      );
+  }
+
   async #change(id: string, command: GroupCommand): Promise<void> {
     const own = Symbol();
     this.#changing.set(id, own);
     try {
-      await this.#offsetChanges.whileStoring(id, this.#parts.store([command]));
+      await this.#offsetChanges.whileStoring(id, this.#store([command]));
     } finally {
       if (this.#changing.get(id) === own) this.#changing.delete(id);
     }
@@ -375,9 +416,10 @@ export class Coordinator {
     group.close();
     this.#active.delete(group.id);
     this.#room.setJoined(group.id, NO_MEMBERS);
+    this.#eviction.noteEmptied(group.id, this.#parts.logTimeMs());
   };
 
-  #checkRoom(group: ClassicGroup | null, request: JoinRequest): void {
+  #checkRoom(id: string, group: ClassicGroup | null, request: JoinRequest): void {
     const { memberId, instanceId } = request;
     const member = group?.members.get(memberId) ?? group?.members.withInstance(instanceId);
     const isAnnounced = group?.isAnnounced(memberId) ?? false;
@@ -387,7 +429,7 @@ export class Coordinator {
       bytes: sizeOfMember(request) - formerBytes,
       unstoredBytes: unstoredBytesOf(request) - (member ? unstoredBytesOf(member) : 0),
     };
-    this.#room.checkMember(group?.size ?? NO_MEMBERS, growth);
+    this.#room.checkMember(id, group?.size ?? NO_MEMBERS, growth);
   }
 }
 

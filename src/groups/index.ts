@@ -3,7 +3,7 @@
 //   - the coordinator, which only the leader has: coordinator.ts, with classic-group.ts and classic-member.ts for the classic protocol,
 //     consumer-group.ts, consumer-heartbeat.ts, subscriptions.ts, pattern.ts and assignor.ts for that of KIP-848, and
 //     protocol-change.ts and consumer-protocol.ts for groups with both;
-//   - their limits: room.ts;
+//   - their limits: room.ts and eviction.ts;
 //   - the way into the log: offset-changes.ts and gatherer.ts.
 export type { ClassicGroup } from './classic-group.ts';
 export { type ConsumerGroup, isClassic } from './consumer-group.ts';

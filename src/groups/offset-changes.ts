@@ -2,7 +2,12 @@
 // idle. With thousands of partitions, each commit would add a megabyte to the log.
 //
 // The table shows only what is committed. It decides only while no earlier command can still change the group's offsets.
-import { type CommittedOffset, GROUP_EXPIRY_MS, type GroupTable } from './table.ts';
+import type { CommittedOffset, GroupCommand, GroupTable } from './table.ts';
+
+/** Half the time after which 0.11.0 forgets an idle group. */
+const RESTATE_AFTER_MS = 3.5 * 24 * 3600 * 1000;
+/** Each offset may have 4 KiB of metadata, and a command must fit into a batch. */
+const RESTATED_AT_ONCE = 32;
 
 export class OffsetChanges {
   readonly #table: GroupTable;
@@ -18,16 +23,34 @@ export class OffsetChanges {
     this.#table = table;
   }
 
-  /** The offsets that must be stored. The first one always is, because a commit also postpones the group's expiry. */
-  among(group: string, offsets: readonly CommittedOffset[], logTimeMs: number): readonly CommittedOffset[] {
-    // Any other group's command could make it expire first.
-    const mayExpire = logTimeMs - (this.#table.idleSinceMs(group) ?? logTimeMs) > GROUP_EXPIRY_MS / 2;
-    if (mayExpire || this.#pending.has(group) || this.#lastFailed > this.#lastCommitted) return offsets;
+  isPending(group: string): boolean {
+    return this.#pending.has(group);
+  }
+
+  /**
+   * Commands that repeat all offsets of a group that is used again after a long time.
+   *
+   * Stored data: 0.11.0 drops a group from its table after seven idle days, also when it replays the log after a rollback. Its snapshots
+   * then lack the group, even after the upgrade. These commands give every replica the offsets that the leader has.
+   */
+  restating(group: string, logTimeMs: number): readonly GroupCommand[] {
+    const idleMs = logTimeMs - (this.#table.idleSinceMs(group) ?? logTimeMs);
+    if (idleMs < RESTATE_AFTER_MS || this.isPending(group)) return [];
+    const all = this.#table.offsets(group);
+    const commands: GroupCommand[] = [];
+    for (let at = 0; at < all.length; at += RESTATED_AT_ONCE)
+      commands.push({ commitOffsets: { group, offsets: all.slice(at, at + RESTATED_AT_ONCE) } });
+    return commands;
+  }
+
+  /** The offsets that must be stored. The first one always is, because a commit also marks the group as used. */
+  among(group: string, offsets: readonly CommittedOffset[]): readonly CommittedOffset[] {
+    if (this.isPending(group) || this.#lastFailed > this.#lastCommitted) return offsets;
     return offsets.filter((one, at) => at === 0 || !this.#table.holds(group, one));
   }
 
   /** Call it for each command that changes the offsets of a group. Settles like `stored`. */
-  async whileStoring(group: string, stored: Promise<void>): Promise<void> {
+  async whileStoring(group: string, stored: Promise<unknown>): Promise<void> {
     this.#lastNumber += 1;
     const number = this.#lastNumber;
     this.#pending.set(group, number);

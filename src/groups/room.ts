@@ -53,8 +53,12 @@ function chargeOf(...uses: readonly Readonly<Use>[]): number {
   return sum.sizeBytes - Math.min(sum.wideBytes, WIDE_GROUPS_MAX_BYTES);
 }
 
+/** Deletes groups other than `spared` that free this many bytes, if there are enough. */
+type Evict = (bytes: number, spared: string) => void;
+
 export class Room {
   readonly #table: GroupTable;
+  readonly #evict: Evict;
   /** By how much the commands that are not committed yet enlarge the table. */
   readonly #storing: Use = { sizeBytes: 0, wideBytes: 0 };
   /** The share of each group's members in that. A later command replaces them, so only the last one counts. */
@@ -63,21 +67,29 @@ export class Room {
   readonly #joined = new Map<string, Use>();
   readonly #allJoined: Use = { sizeBytes: 0, wideBytes: 0 };
 
-  constructor(table: GroupTable) {
+  constructor(table: GroupTable, evict: Evict) {
     this.#table = table;
+    this.#evict = evict;
   }
 
-  /** Members that were admitted must get their assignments, so these may exceed the limit, by the size of one group. */
-  get isOverfull(): boolean {
-    return chargeOf(this.#table, this.#storing) > GROUPS_MAX_BYTES + GROUP_MAX_BYTES;
+  /** Members that were admitted must get their assignments, so these may exceed the limit, by the size of one group. May evict. */
+  staysOverfull(group: string): boolean {
+    return !this.#shrinkTo(GROUPS_MAX_BYTES + GROUP_MAX_BYTES, group);
   }
 
-  fits(growthBytes: number): boolean {
-    return growthBytes <= 0 || chargeOf(this.#table, this.#storing) + growthBytes <= GROUPS_MAX_BYTES;
+  /** Whether the group may grow by this much. Evicts other groups if that helps. */
+  makeFor(group: string, growthBytes: number): boolean {
+    return growthBytes <= 0 || this.#shrinkTo(GROUPS_MAX_BYTES - growthBytes, group);
+  }
+
+  #shrinkTo(bytes: number, spared: string): boolean {
+    const excess = (): number => chargeOf(this.#table, this.#storing) - bytes;
+    if (excess() > 0) this.#evict(excess(), spared);
+    return excess() <= 0;
   }
 
   /** Refuses a member that would enlarge a group beyond the limits. */
-  checkMember(group: Size, growth: Size): void {
+  checkMember(id: string, group: Size, growth: Size): void {
     const refuse = (text: string): never => {
       throw new GroupRefusal('GROUP_MAX_SIZE_REACHED', text);
     };
@@ -89,10 +101,11 @@ export class Room {
         `The members of a group may take ${GROUP_MAX_BYTES} bytes, and its ${group.members} members take ${storedBytesOf(group)}. ` +
           'For more members on many topics, use group.protocol=consumer with a pattern that the broker matches',
       );
+    const tooMany = 'There are too many groups and members';
+    if (chargeOf(this.#allJoined) + growth.bytes > GROUPS_MAX_BYTES) refuse(tooMany);
     // A member's metadata varies from one rebalance to the next. A full table must not end the groups that are in it.
-    const hasRoom = growth.members > 0 ? this.fits(storedBytesOf(growth)) : !this.isOverfull;
-    if (!hasRoom || chargeOf(this.#allJoined) + growth.bytes > GROUPS_MAX_BYTES)
-      refuse('There are too many groups and members');
+    const hasRoom = growth.members > 0 ? this.makeFor(id, storedBytesOf(growth)) : !this.staysOverfull(id);
+    if (!hasRoom) refuse(tooMany);
   }
 
   setJoined(group: string, size: Size): void {
@@ -112,6 +125,13 @@ export class Room {
     } finally {
       for (const release of shares) release();
     }
+  }
+
+  /** Counts the room of evicted groups as free until `deleted` resolves, which it must. Later commands follow the deletion in the log. */
+  async whileEvicting(bytes: number, deleted: Promise<unknown>): Promise<void> {
+    this.#storing.sizeBytes -= bytes;
+    await deleted;
+    this.#storing.sizeBytes += bytes;
   }
 
   #reserve({ commitOffsets, setMembers }: GroupCommand): () => void {

@@ -1,5 +1,5 @@
 // The replicated state of consumer groups: committed offsets, and the members as of the last rebalance. Every replica applies the same
-// commands in the order of the log, so the table uses no clock and no chance: a group expires by the time of the records.
+// commands in the order of the log, so the table uses no clock and no chance. A group stays until a command deletes it: see eviction.ts.
 //
 // The coordinator checks a command before it is stored. The table ignores only those that it cannot read, as from a later version.
 import { badField, finite, isObject, listOf, object, optional, text, whole } from '../lib/shapes.ts';
@@ -8,9 +8,6 @@ import type { TopicPartition } from './partitions.ts';
 
 export type { CommittedOffset };
 
-/** As Kafka's `offsets.retention.minutes`. */
-export const GROUP_EXPIRY_MS = 7 * 24 * 3600 * 1000;
-const SCAN_AHEAD_MS = GROUP_EXPIRY_MS / 7;
 /** About what a number or a name adds to the size of an object. */
 const FIELD_BYTES = 16;
 /** About 500 topics in the subscription or the assignment of a member. */
@@ -74,7 +71,7 @@ export type StoredMembership = StoredClassicGroup | StoredConsumerGroup;
 
 /** One command is one record of the log, as JSON. It has one of these fields. */
 export interface GroupCommand {
-  /** Without offsets it only postpones the group's expiry. */
+  /** Without offsets it only marks the group as used. */
   readonly commitOffsets?: { readonly group: string; readonly offsets: readonly CommittedOffset[] };
   /** Those in all partitions of `topics`, and those in `partitions`. */
   readonly deleteOffsets?: {
@@ -140,10 +137,6 @@ export class GroupTable {
   #wideBytes = 0;
   /** The groups with an offset in each topic. Built at its first use. */
   #readers: Map<string, Set<string>> | null = null;
-  /** The groups that were due before `#nextScanMs` at the last scan, the earliest last. They may have committed since. */
-  #expiring: { readonly group: string; readonly dueMs: number }[] = [];
-  /** No other group expires before. */
-  #nextScanMs = -Infinity;
 
   /** Reads what `toJSON` returned. */
   static fromJSON(groups: Iterable<SavedGroup>): GroupTable {
@@ -202,9 +195,13 @@ export class GroupTable {
     return this.#groups.get(group)?.membership ?? null;
   }
 
-  /** The log time from which the group's expiry counts. Null if it has members or does not exist. */
+  /** The log time at which the group was last used. Null if it has members or does not exist. */
   idleSinceMs(group: string): number | null {
     return this.#groups.get(group)?.idleSinceMs ?? null;
+  }
+
+  hasOffsets(group: string): boolean {
+    return this.#groups.get(group)?.offsets.isEmpty === false;
   }
 
   offset(group: string, topic: string, partition = 0): CommittedOffset | null {
@@ -229,6 +226,13 @@ export class GroupTable {
     return growth;
   }
 
+  /** The share of a group in `sizeBytes`. */
+  bytesOf(group: string): number {
+    let bytes = this.has(group) ? group.length + this.membershipBytes(group) : 0;
+    for (const offset of this.offsets(group)) bytes += sizeOfOffset(offset);
+    return bytes;
+  }
+
   /** The share of a group's members in `sizeBytes`. */
   membershipBytes(group: string): number {
     return this.#groups.get(group)?.membershipBytes ?? 0;
@@ -236,20 +240,12 @@ export class GroupTable {
 
   /** Call it for each internal command of the log, in order. `timeMs` is the time of its record. */
   apply(command: GroupCommand, timeMs: number): void {
-    // `raiseTo` in log/format/commands.ts relies on this return, which also skips the expiry.
     if (badField(command, COMMAND) !== null) return;
     const { commitOffsets, deleteOffsets, setMembers, deleteGroup } = command;
     if (commitOffsets) this.#commit(commitOffsets, timeMs);
     if (deleteOffsets) this.#deleteOffsets(deleteOffsets);
     if (setMembers) this.#setMembers(setMembers, timeMs);
     if (deleteGroup) this.#delete(deleteGroup);
-    this.#expire(timeMs);
-  }
-
-  /** For a restored table. The time since its backup does not count towards the expiry, because nobody could use the groups. */
-  renewAll(timeMs: number): void {
-    for (const [group, { idleSinceMs }] of this.#groups)
-      if (idleSinceMs !== null && idleSinceMs < timeMs) this.#setIdle(this.#writable(group), timeMs);
   }
 
   /** Whether any group has an offset in the topic. */
@@ -277,14 +273,13 @@ export class GroupTable {
   #commit({ group, offsets }: NonNullable<GroupCommand['commitOffsets']>, timeMs: number): void {
     const entry = this.#writable(group);
     this.#setOffsets(group, entry, offsets);
-    if (entry.idleSinceMs !== null) this.#setIdle(entry, timeMs);
+    if (entry.idleSinceMs !== null) entry.idleSinceMs = timeMs;
   }
 
   #setMembers({ group, membership }: NonNullable<GroupCommand['setMembers']>, timeMs: number): void {
     const entry = this.#writable(group);
     this.#setMembership(entry, membership);
-    if (membership.members.length > 0) entry.idleSinceMs = null;
-    else this.#setIdle(entry, timeMs);
+    entry.idleSinceMs = membership.members.length > 0 ? null : timeMs;
   }
 
   /** Creates the group if there is none. */
@@ -320,11 +315,6 @@ export class GroupTable {
     this.#wideBytes += wideBytesOf(membership?.members.length ?? 0, sizeBytes);
     entry.membership = membership;
     entry.membershipBytes = sizeBytes;
-  }
-
-  #setIdle(entry: Entry, timeMs: number): void {
-    entry.idleSinceMs = timeMs;
-    this.#nextScanMs = Math.min(this.#nextScanMs, timeMs + GROUP_EXPIRY_MS);
   }
 
   #addReader(topic: string, group: string): void {
@@ -365,27 +355,6 @@ export class GroupTable {
       this.#sizeBytes -= sizeOfOffset(offset);
       this.#removeReader(offset.topic, group);
     }
-  }
-
-  #expire(nowMs: number): void {
-    if (nowMs >= this.#nextScanMs) this.#scan(nowMs);
-    for (let next = this.#expiring.at(-1); next && next.dueMs <= nowMs; next = this.#expiring.at(-1)) {
-      this.#expiring.pop();
-      if ((this.idleSinceMs(next.group) ?? Infinity) + GROUP_EXPIRY_MS <= nowMs) this.#delete(next.group);
-    }
-  }
-
-  /** Finds all groups that are due soon, because a scan for each of them would cost the square of their number. */
-  #scan(nowMs: number): void {
-    this.#expiring = [];
-    this.#nextScanMs = Infinity;
-    for (const [group, { idleSinceMs }] of this.#groups) {
-      if (idleSinceMs === null) continue;
-      const dueMs = idleSinceMs + GROUP_EXPIRY_MS;
-      if (dueMs < nowMs + SCAN_AHEAD_MS) this.#expiring.push({ group, dueMs });
-      else this.#nextScanMs = Math.min(this.#nextScanMs, dueMs);
-    }
-    this.#expiring.sort((one, other) => other.dueMs - one.dueMs);
   }
 }
 

@@ -69,7 +69,7 @@ export function followBackup(
           ? code.findBackup(stores, from)
           : code.findHeir(stores, url, config.cluster));
         if ((found?.backup.key ?? '') === key) continue;
-        seed = found && (await code.seedOf(stores, found, realClock.wall()));
+        seed = found && (await code.seedOf(stores, found));
         key = found?.backup.key ?? '';
         announce(found);
       } catch (error) {

@@ -13,10 +13,12 @@ export { type Authorities, identify } from './identify.ts';
 export {
   type AccessRole,
   ALL_TOPICS,
+  GROUPS,
   type Identity,
   isPrefix,
   METRICS,
   type Need,
+  needToDelete,
   Permissions,
   REALM,
   ROLES,

@@ -9,6 +9,8 @@ export type AccessRole = (typeof ROLES)[number];
 /** Stand in the place of a topic's name, which they cannot be. */
 export const ALL_TOPICS = '*';
 export const METRICS = '/metrics';
+/** Followed by an id, stands for the right to delete that group. Alone, it stands for all groups. */
+export const GROUPS = 'groups/';
 
 /** Names, and prefixes that end with `*`. Without a list, all are allowed. */
 export interface Limits {
@@ -34,6 +36,13 @@ export interface Need {
   /** False for a namespace whose lines the request's query rules out. */
   readonly admits?: ((namespace: string) => boolean) | undefined;
 }
+
+/** What Kubernetes must have decided for `Permissions.deletesGroup`, besides the use of the group. */
+export const needToDelete = (group: string, topics: Iterable<string>): Need => ({
+  roles: ['operate'],
+  names: [GROUPS + group, ...topics],
+  patterns: [],
+});
 
 /** Who makes a request. Only identities about which Kubernetes decides have the optional methods. */
 export interface Identity {
@@ -76,8 +85,14 @@ export class Permissions {
   readonly seesTotals: boolean;
   /** False if the role `read` does not cover the audit's topic, even without limits. */
   readonly #readsAudit: boolean;
+  /** The groups that RBAC lets it delete, each with the prefix `GROUPS`. */
+  readonly #deletable: ReadonlySet<string>;
 
-  constructor(grants: readonly Grant[], { readsMetrics = false, seesTotals = true, readsAudit = true } = {}) {
+  constructor(
+    grants: readonly Grant[],
+    { readsMetrics = false, seesTotals = true, readsAudit = true, deletable = new Set<string>() } = {},
+  ) {
+    this.#deletable = deletable;
     this.#readsAudit = readsAudit;
     this.#grants = grants;
     this.readsMetrics = readsMetrics || this.everywhere(['read']);
@@ -105,6 +120,7 @@ export class Permissions {
   /** As `onTopic`, for one of `Need.names`. */
   allows(roles: readonly AccessRole[], name: string): boolean {
     if (name === METRICS) return this.readsMetrics;
+    if (name.startsWith(GROUPS)) return this.everywhere(roles) || this.#namesGroup(name.slice(GROUPS.length));
     return name === ALL_TOPICS ? this.everywhere(roles) : this.onTopic(roles, name);
   }
 
@@ -126,12 +142,22 @@ export class Permissions {
 
   /**
    * A group belongs to whoever may read all its topics: those in which it has offsets, and those to which its members subscribe. So
-   * a limited token can use groups of its own without naming them, but cannot see, join, move or delete those of other topics.
+   * a limited token can use groups of its own without naming them, but cannot see, join or move those of other topics.
    */
   onGroup(roles: readonly AccessRole[], id: string, topics: Iterable<string> = []): boolean {
     const granting = this.#grants.filter(({ role, groups }) => roles.includes(role) && selects(groups, id));
     for (const name of topics) if (!granting.some((grant) => covers(grant, name))) return false;
     return granting.length > 0;
+  }
+
+  /** Whether it may delete a group or its offsets. The role `read` is enough only for a group that the token or a Role names. */
+  deletesGroup(id: string, topics: Iterable<string>): boolean {
+    return this.onGroup(this.#namesGroup(id) ? ['read', 'operate'] : ['operate'], id, topics);
+  }
+
+  #namesGroup(id: string): boolean {
+    if (this.#deletable.has(GROUPS) || this.#deletable.has(GROUPS + id)) return true;
+    return this.#grants.some(({ role, groups }) => role === 'read' && groups && selects(groups, id));
   }
 
   /** True if a token with these permissions has lost none of the `former` ones. */

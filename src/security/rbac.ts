@@ -10,9 +10,19 @@ import {
   podPlaceOf,
 } from '../contract/rbac.ts';
 import { TOPIC_NAME } from '../lib/text.ts';
-import { type AccessRole, ALL_TOPICS, type Grant, METRICS, Permissions, ROLES } from './permissions.ts';
+import {
+  type AccessRole,
+  ALL_TOPICS,
+  GROUPS,
+  type Grant,
+  METRICS,
+  Permissions,
+  ROLES,
+} from './permissions.ts';
 
 const POD_TOPICS = [PODS_TOPIC, `${PODS_TOPIC}.*`];
+/** No group has a longer id, so Kubernetes is not asked about one. */
+const GROUP_RIGHT_MAX_CHARS = GROUPS.length + 249;
 
 /** The subject of one review. */
 export type Question = readonly [role: AccessRole, topic: string];
@@ -41,7 +51,10 @@ const isWholeCluster = (role: AccessRole, topic: string): boolean =>
   role === 'read' && isRemoteTopic(topic) && podPlaceOf(topic)?.namespace === '*';
 
 export const isWide = (role: AccessRole, topic: string): boolean =>
-  topic === METRICS || topic === wideOf(role, topic) || isWholeCluster(role, topic);
+  topic === METRICS ||
+  topic.startsWith(GROUPS) ||
+  topic === wideOf(role, topic) ||
+  isWholeCluster(role, topic);
 
 /** The rules that open a remote cluster's topic, besides those of any topic. */
 function remoteQuestionsOf({ topic, isSame }: Lack): Question[] {
@@ -77,6 +90,8 @@ export function questionsOf(lack: Lack): Question[] {
     if (topic === METRICS) questions.push([role, METRICS], [role, PODS_TOPIC]);
     if (topic === ALL_TOPICS) questions.push([role, wideOf(role, PODS_TOPIC)]);
     if (role !== 'read' || topic !== AUDIT_TOPIC) questions.push([role, wideOf(role, topic)]);
+    if (topic.startsWith(GROUPS) && role === 'operate' && topic.length <= GROUP_RIGHT_MAX_CHARS)
+      questions.push([role, GROUPS], [role, topic]);
     if (role === 'read') questions.push(...remoteQuestionsOf(lack));
     if (TOPIC_NAME.test(topic) && (isNamed || role === 'read' || !isPodTopic(topic)))
       questions.push([role, topic]);
@@ -102,12 +117,19 @@ export function permissionsFrom(
   grants.push(...remoteGrantsFrom(allowed.read, same));
   const seesTotals = allowed.read.has(PODS_TOPIC) || allowed.operate.has(ALL_TOPICS);
   const [readsMetrics, readsAudit] = [allowed.read.has(METRICS), allowed.read.has(AUDIT_TOPIC)];
-  return new Permissions(grants, { readsMetrics, seesTotals, readsAudit });
+  const deletable = new Set([...allowed.operate.keys()].filter((name) => name.startsWith(GROUPS)));
+  return new Permissions(grants, { readsMetrics, seesTotals, readsAudit, deletable });
 }
 
 /** `own` is the loggers' namespace. A user's topic that only has the audit's name keeps the rule of other topics. */
 export function attributesOf(role: AccessRole, topic: string, own: string, isUsers = false): Attributes {
   if (topic === METRICS) return { nonResourceAttributes: { verb: 'get', path: METRICS } };
+  if (topic.startsWith(GROUPS)) {
+    const name = topic.slice(GROUPS.length);
+    return {
+      resourceAttributes: { verb: 'delete', group: API_GROUP, resource: 'groups', namespace: own, name },
+    };
+  }
   if (role === 'read' && isPodTopic(topic)) {
     // An empty namespace stands for all.
     const namespace = namespaceOf(topic);

@@ -39,12 +39,17 @@ export class GroupAccess implements Groups {
   list(isShown: Filter = () => true): Promise<AsyncIterable<GroupInfo>> {
     return this.#ask(async (coordinator) => {
       await coordinator.currentTable();
-      return this.#each(coordinator, isShown);
+      return this.#each(coordinator, coordinator.ids(), isShown);
     });
   }
 
-  async mostLagging(limit: number, isShown?: Filter): ReturnType<Groups['mostLagging']> {
-    return mostLaggingGroups(await this.list(isShown), limit);
+  mostLagging(limit: number, isShown: Filter = () => true): ReturnType<Groups['mostLagging']> {
+    return this.#ask(async (coordinator) => {
+      const all = await this.list(isShown);
+      const { ids, total } = await mostLaggingGroups(all, limit, (id) => coordinator.isAbandoned(id));
+      // They are looked up again, because each may list thousands of partitions.
+      return { groups: this.#each(coordinator, ids, isShown), total };
+    });
   }
 
   topicsOf(group: string): Promise<ReadonlySet<string>> {
@@ -53,7 +58,10 @@ export class GroupAccess implements Groups {
 
   async highestLags(limit: number): Promise<readonly GroupLag[]> {
     try {
-      return await highestLags(eachGroup(this.coordinator(), this.#topics), limit);
+      const coordinator = this.coordinator();
+      // An abandoned group would alert forever, and take the place of a group that is in use.
+      const ids = coordinator.ids().filter((id) => !coordinator.isAbandoned(id));
+      return await highestLags(eachGroup(coordinator, this.#topics, ids), limit);
     } catch (error) {
       if (error instanceof GroupRefusal) return [];
       throw error;
@@ -110,9 +118,9 @@ export class GroupAccess implements Groups {
     });
   }
 
-  async *#each(coordinator: Coordinator, isShown: Filter): AsyncGenerator<GroupInfo> {
+  async *#each(coordinator: Coordinator, ids: readonly string[], isShown: Filter): AsyncGenerator<GroupInfo> {
     try {
-      for await (const group of eachGroup(coordinator, this.#topics)) if (isShown(group)) yield group;
+      for await (const group of eachGroup(coordinator, this.#topics, ids)) if (isShown(group)) yield group;
     } catch (error) {
       throw translated(error);
     }

@@ -10,8 +10,12 @@ type TopicProgress = GroupInfo['topics'][number];
 type Progress = Omit<TopicProgress, 'topic' | 'partitions'>;
 
 /** A group that is deleted meanwhile is left out. */
-export async function* eachGroup(coordinator: Coordinator, topics: Topics): AsyncGenerator<GroupInfo> {
-  for (const id of coordinator.ids()) {
+export async function* eachGroup(
+  coordinator: Coordinator,
+  topics: Topics,
+  ids: Iterable<string>,
+): AsyncGenerator<GroupInfo> {
+  for (const id of ids) {
     if (loopShare.spent()) await loopShare.turn();
     const state = coordinator.summary(id)?.status;
     if (state === undefined) continue;
@@ -27,24 +31,22 @@ export async function* eachGroup(coordinator: Coordinator, topics: Topics): Asyn
     const progress = await mapInTurns(names, (topic) => {
       const committed = offsets.get(topic) ?? new Map();
       const logs = topics.find({ name: topic })?.partitions ?? [];
-      return progressInTopic(topic, logs, committed, subscribed?.has(topic) ?? false);
+      return progressInTopic(topic, logs, committed);
     });
     yield { id, state, members, topics: progress };
   }
 }
 
-/** A partition without an offset counts only while a member subscribes to it: a group may read just some partitions. */
+/** Partitions without an offset count too, because the group has not read them. */
 function progressInTopic(
   topic: string,
   logs: readonly PartitionLog[],
   committed: ReadonlyMap<number, number>,
-  isSubscribed: boolean,
 ): TopicProgress {
   if (logs.length <= 1) return { topic, ...progressIn(logs[0], committed.get(0)) };
-  const indexes = isSubscribed ? [...logs.keys()] : [...committed.keys()].sort((one, other) => one - other);
-  const partitions = indexes.map((partition) => ({
+  const partitions = logs.map((log, partition) => ({
     partition,
-    ...progressIn(logs[partition], committed.get(partition)),
+    ...progressIn(log, committed.get(partition)),
   }));
   const sum = (field: 'offset' | 'end' | 'lag'): number =>
     partitions.reduce((all, one) => all + one[field], 0);
@@ -77,18 +79,23 @@ export const membersOf = (group: Group | null): GroupInfo['members'] =>
     host: clientHost,
   }));
 
-/** The groups with the highest lag in all their topics together, highest first, and the number of all groups. */
+/**
+ * The ids of the groups with the highest lag in all their topics together, highest first, and the number of all groups. The lag of an
+ * abandoned group only grows, so those come last.
+ */
 export async function mostLaggingGroups(
   groups: AsyncIterable<GroupInfo>,
   limit: number,
-): Promise<{ groups: readonly GroupInfo[]; total: number }> {
-  const highest = new Highest<{ group: GroupInfo; lag: number }>(limit);
+  isAbandoned: (id: string) => boolean,
+): Promise<{ ids: readonly string[]; total: number }> {
+  const used = new Highest<{ id: string; lag: number }>(limit);
+  const abandoned = new Highest<{ id: string; lag: number }>(limit);
   let total = 0;
-  for await (const group of groups) {
-    highest.add({ group, lag: group.topics.reduce((sum, { lag }) => sum + lag, 0) });
+  for await (const { id, topics } of groups) {
+    (isAbandoned(id) ? abandoned : used).add({ id, lag: topics.reduce((sum, { lag }) => sum + lag, 0) });
     total += 1;
   }
-  return { groups: highest.sorted().map(({ group }) => group), total };
+  return { ids: [...used.sorted(), ...abandoned.sorted()].slice(0, limit).map(({ id }) => id), total };
 }
 
 export async function highestLags(

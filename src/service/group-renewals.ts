@@ -1,4 +1,4 @@
-// An event stream keeps its group from expiring. It can run on a follower for weeks, and only the leader can store that, so the
+// An event stream marks its group as used. It can run on a follower for weeks, and only the leader can store that, so the
 // follower tells it.
 import { LoggerError } from '../errors.ts';
 import { GROUP_RENEWAL_MS, type GroupTable } from '../groups/index.ts';

@@ -27,11 +27,12 @@ export interface GroupsParts {
   readonly log: Pick<SharedLog, 'epochs' | 'tables' | 'end' | 'isNearlyFull'>;
   readonly appends: Pick<Appends, 'command'>;
   readonly topics: () => readonly GroupTopic[];
+  readonly warn: (fields: object, text: string) => void;
 }
 
 /** Returns a function for the coordinator, which throws GroupRefusal if this logger has none. The simulation passes its clock. */
 export function groupsOfLeader(parts: GroupsParts, clock: Clock = realClock): () => Coordinator {
-  const { replicated, log, topics } = parts;
+  const { replicated, log, topics, warn } = parts;
   const share = new LoopShare(
     () => clock.now(),
     (run) => clock.soon(run),
@@ -51,6 +52,7 @@ export function groupsOfLeader(parts: GroupsParts, clock: Clock = realClock): ()
       store: (commands) => gatherer.store(commands),
       confirmLeadership: () => replicated.confirmLeadership().catch(refuse),
       logTimeMs: () => replicated.time.now(),
+      warn,
       share,
       after: clock.after,
       newId: randomUUID,

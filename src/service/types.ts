@@ -259,16 +259,16 @@ export interface Groups {
   coordinator(): Coordinator;
   /** Each group is looked up when its turn comes, so a slow reader holds little. */
   list(isShown?: (group: GroupInfo) => boolean): Promise<AsyncIterable<GroupInfo>>;
-  /** The groups with the highest lag, highest first, and the number of all. */
+  /** The groups with the highest lag, highest first and the abandoned ones last, and the number of all. */
   mostLagging(
     limit: number,
     isShown?: (group: GroupInfo) => boolean,
-  ): Promise<{ readonly groups: readonly GroupInfo[]; readonly total: number }>;
-  /** The highest lags of a group in a topic. Does not reject or wait for other loggers: empty unless this one coordinates. */
+  ): Promise<{ readonly groups: AsyncIterable<GroupInfo>; readonly total: number }>;
+  /** The highest lags of a group in a topic, without abandoned groups. Does not reject or wait: empty unless this logger coordinates. */
   highestLags(limit: number): Promise<readonly GroupLag[]>;
   /** The topics in which a group has offsets, or to which its members subscribe. */
   topicsOf(group: string): Promise<ReadonlySet<string>>;
-  /** Postpones the expiry of a group that is being read. A follower tells the leader. Does not reject. */
+  /** Marks a group that is being read as used. A follower tells the leader. Does not reject. */
   renew(group: string): void;
   /** The next offset that a group reads in a partition, by default 0; null if it has committed none. */
   offset(group: string, topic: string, partition?: number): Promise<TopicOffset | null>;

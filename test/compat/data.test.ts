@@ -49,9 +49,9 @@ function withAllHeaders(rows: readonly unknown[]): unknown[] {
 }
 
 const HOUR_MS = 3_600_000;
-/** Far beyond the expiry of idle groups and producers. */
+/** Far beyond the expiry of idle producers. Groups must stay. */
 const YEAR_MS = 365 * 24 * HOUR_MS;
-/** From this format on, the archives have work for the leader's background jobs, whose commands let idle groups expire. */
+/** From this format on, the archives have work for the leader's background jobs. */
 const JOBS_FORMAT = 5;
 /** For the leader's background work, which runs once a second. */
 const SETTLE_MS = 2500;
@@ -180,7 +180,7 @@ test('the archive of 0.11.0 has index blocks of parser revision 3', async (t) =>
   assert.deepEqual(new Set(revisions), new Set([3]));
 });
 
-// The raise itself must keep the groups, however long they have been idle. Without its jobs a logger opens no bucket, so no records are read.
+// The groups must stay, however long they have been idle. Without its jobs a logger opens no bucket, so no records are read.
 for (const archive of ARCHIVES.filter((one) => formatOf(one) >= JOBS_FORMAT))
   test(`the tables of format ${archive} after a year, without background jobs`, async (t) => {
     const NODE_OPTIONS = `--import ${import.meta.resolve('./without-jobs.js')}`;

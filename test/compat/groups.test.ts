@@ -1,8 +1,10 @@
-// The last release may run beside today's loggers, so the same commands must give it the same groups.
+// The last release may run beside today's loggers, so the same commands must give it the same groups. It forgets
+// groups that are idle for a week, so those must return whole when they are used again.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { GROUP_EXPIRY_MS, type GroupCommand, GroupTable } from '../../src/groups/table.ts';
+import { type GroupCommand, GroupTable } from '../../src/groups/table.ts';
+import { joining, SimulatedGroups, WEEK_MS } from '../support/groups.ts';
 import { lastRelease } from '../support/releases.ts';
 
 const name = fc.constantFrom('a', 'b', 'c');
@@ -39,16 +41,16 @@ const anyChange: fc.Arbitrary<GroupCommand | string> = fc.oneof(
   name,
 );
 
-test('the last release derives the same groups from the same commands', async () => {
+test('the last release derives the same groups from the same commands within a week', async () => {
   const released = await (await lastRelease()).import('groups/table.ts');
-  const steps = fc.array(fc.tuple(anyChange, fc.nat(8), fc.boolean()), { size: 'medium' });
+  const steps = fc.array(fc.tuple(anyChange, fc.nat(8), fc.boolean()), { size: 'medium', maxLength: 100 });
   fc.assert(
     fc.property(steps, (all) => {
       const former = new released.GroupTable();
       let present = new GroupTable();
       let nowMs = 0;
-      for (const [change, halfDays, isCopied] of all) {
-        nowMs += (halfDays * GROUP_EXPIRY_MS) / 14;
+      for (const [change, minutes, isCopied] of all) {
+        nowMs += minutes * 60_000;
         if (isCopied) present = present.copy();
         for (const table of [former, present])
           if (typeof change === 'string') table.deleteTopic(change);
@@ -59,3 +61,50 @@ test('the last release derives the same groups from the same commands', async ()
     }),
   );
 });
+
+const NOBODY = { memberId: '', instanceId: null, generation: -1 };
+const USES: Record<string, (groups: SimulatedGroups) => Promise<unknown>> = {
+  commit: ({ coordinator }) => coordinator.commit('idle', NOBODY, [{ ...offsetOf('t1'), offset: 2 }]),
+  read: ({ coordinator }) => coordinator.renew('idle'),
+  'deletion of an offset': ({ coordinator }) => coordinator.deleteOffsets('idle', [{ topic: 't1' }]),
+  async 'classic member'(groups) {
+    const joined = groups.coordinator.join('idle', joining());
+    await groups.pass(1_000);
+    await groups.coordinator.sync('idle', { ...(await joined), instanceId: null, assignments: [] });
+  },
+  'member of KIP-848': ({ coordinator }) =>
+    coordinator.consumerHeartbeat('idle', {
+      ...joining(),
+      epoch: 0,
+      rackId: null,
+      topicNames: ['t1'],
+      topicRegex: null,
+      assignor: null,
+      owned: [],
+    }),
+};
+
+for (const [use, act] of Object.entries(USES))
+  test(`a ${use} returns all offsets of a group to replicas that have forgotten it`, async () => {
+    const released = await (await lastRelease()).import('groups/table.ts');
+    const groups = new SimulatedGroups();
+    const former = new released.GroupTable();
+    const replicateTo = (...tables: GroupTable[]): void => {
+      for (const command of groups.commands.splice(0))
+        for (const table of tables) table.apply(command, groups.nowMs);
+    };
+    const offsets = Array.from({ length: 100 }, (_, at) => offsetOf(`t${at}`));
+    await groups.coordinator.commit('idle', NOBODY, offsets);
+    replicateTo(former);
+    groups.nowMs += 2 * WEEK_MS;
+    await groups.coordinator.commit('other', NOBODY, offsets);
+    replicateTo(former);
+    assert.equal(former.has('idle'), false);
+    const upgraded = GroupTable.fromJSON(former.toJSON());
+
+    await act(groups);
+    replicateTo(former, upgraded);
+    assert.ok(groups.table.offsets('idle').length >= 99);
+    for (const table of [former, upgraded])
+      assert.deepEqual(table.offsets('idle'), groups.table.offsets('idle'));
+  });

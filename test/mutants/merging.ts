@@ -85,11 +85,11 @@ const CHOOSING: Faults = {
     'false',
     merger,
   ],
-  'the raise lets idle groups expire': [
+  'the raise lets idle groups expire on the last release': [
     'src/log/format/commands.ts',
     ", deleteGroup: '' }",
     ' }',
-    unit('service/raise'),
+    { tests: ['test/integration/upgrade/raise.test.ts'] },
   ],
   'a merged pack needs no format level': [
     'src/service/appends.ts',

@@ -74,7 +74,6 @@ export const RESTORE_MUTANTS: Readonly<Record<string, SourceMutant>> = {
     'log, log.backup.key)',
   ),
   'a folder that a pin names is not needed': mutant(DEPENDENTS, '[folder, ...sources]', '[folder]'),
-  'a late restore lets groups expire': mutant('src/groups/table.ts', 'idleSinceMs < timeMs', 'false'),
   'a logger that finds no backup begins beside one that does': mutant(
     'src/replica/electorate.ts',
     '(s.config.seed?.() ?? null) === null',

@@ -304,27 +304,22 @@ const EXPIRY: Faults = {
     'if (place === this.#newest) return;',
     'if (place) return;',
   ],
-  'a commit does not postpone the expiry of its group': [
+  'a commit does not mark its group as used': [
     GROUP_TABLE,
-    'if (entry.idleSinceMs !== null) this.#setIdle(entry, timeMs);',
-    'if (entry.idleSinceMs === 0) this.#setIdle(entry, timeMs);',
+    'if (entry.idleSinceMs !== null) entry.idleSinceMs = timeMs;',
+    'if (entry.idleSinceMs === 0) entry.idleSinceMs = timeMs;',
   ],
-  'a group expires at the time for which it was first queued': [
+  'a group with a member counts as idle': [
     GROUP_TABLE,
-    'if ((this.idleSinceMs(next.group) ?? Infinity) + GROUP_EXPIRY_MS <= nowMs) this',
-    'this',
-  ],
-  'a member does not keep its group from expiring': [
-    GROUP_TABLE,
-    'if (membership.members.length > 0) entry.idleSinceMs = null;\n    else this',
-    'this',
+    'membership.members.length > 0 ? null : timeMs',
+    'timeMs',
   ],
   'a snapshot loses since when a group is idle': [
     GROUP_TABLE,
     'entry.idleSinceMs = idleSinceMs;',
     'entry.idleSinceMs = idleSinceMs && 0;',
   ],
-  'a read does not postpone the expiry of its group': [
+  'a read does not mark its group as used': [
     'src/groups/coordinator.ts',
     '- sinceMs < GROUP_RENEWAL_MS',
     '- sinceMs < 1000 * GROUP_RENEWAL_MS',

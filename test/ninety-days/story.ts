@@ -5,7 +5,7 @@ import { DAY_MS } from './clock.ts';
 import type { UserTopic } from './model.ts';
 
 export interface Form {
-  /** The test stops on each of this many days. A group without members is forgotten after seven. */
+  /** The test stops on each of this many days. */
   readonly stepDays: number;
   readonly lastDay: number;
   readonly previewsPerStep: number;

@@ -187,8 +187,6 @@ function run(state: State, command: Command, timeMs: number): State {
     groups.set(setMembers.group, { offsets, members, activeMs: timeMs });
   }
   if (deleteGroup) groups.delete(deleteGroup);
-  for (const [id, { members, activeMs }] of groups)
-    if (members.length === 0 && timeMs - activeMs >= EXPIRY_MS) groups.delete(id);
   return { ...state, topics, groups, formerName };
 }
 

@@ -20,11 +20,7 @@ export async function leaderIn(
   const options = { disk, ...sizes, directory: 'data', randomUuid: () => `uid-${count++}` };
   const { log } = await openLog({ ...options, onFatal: assert.fail, waitForRoom: () => turn() });
   if (restoreFrom) {
-    const { first, epochEntry, snapshot } = await seedOf(
-      stores,
-      await findBackup(stores, restoreFrom),
-      nowMs,
-    );
+    const { first, epochEntry, snapshot } = await seedOf(stores, await findBackup(stores, restoreFrom));
     await log.reset(first, [epochEntry], snapshot);
   }
   const epoch = log.position.epoch + 1;

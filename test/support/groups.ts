@@ -6,6 +6,9 @@ import { Coordinator } from '../../src/groups/coordinator.ts';
 import { type GroupCommand, GroupTable } from '../../src/groups/table.ts';
 import { type GroupErrorCode, GroupRefusal, type GroupTopic } from '../../src/groups/types.ts';
 
+/** 0.11.0 forgets a group after this time without use. */
+export const WEEK_MS = 7 * 24 * 3_600_000;
+
 interface Timer {
   readonly atMs: number;
   readonly run: () => void;
@@ -16,6 +19,7 @@ export class SimulatedGroups {
   table = new GroupTable();
   topics: readonly GroupTopic[] = [];
   readonly commands: GroupCommand[] = [];
+  readonly warnings: object[] = [];
   /** While false, nothing is committed. */
   commits = true;
   /** While true, work waits for a later turn of the event loop wherever it can. */
@@ -88,6 +92,7 @@ export class SimulatedGroups {
       confirmLeadership: async () => {},
       after: (ms, run) => this.after(ms, run),
       logTimeMs: () => this.nowMs,
+      warn: (fields) => this.warnings.push(fields),
       share: {
         spent: () => this.isBusy,
         turn: () => {

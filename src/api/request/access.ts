@@ -9,12 +9,14 @@ import {
   type AccessRole,
   ALL_TOPICS,
   type Authorities,
+  GROUPS,
   type Identity,
   identify,
   inOrder,
   isPrefix,
   METRICS,
   type Need,
+  needToDelete,
   Permissions,
   REALM,
   selects,
@@ -127,6 +129,27 @@ export async function requireGroup(
   if (permissionsOf(request).onGroup(roles, group, need.names)) return;
   const scope = `for the group ${JSON.stringify(group)} or one of its topics`;
   throw identityOf(request.raw.headers)?.undecided?.(need) ?? forbidden(roles, scope);
+}
+
+/** As `requireGroup`, for the deletion of a group or of its offsets. */
+export async function requireGroupDeletion(
+  request: FastifyRequest,
+  group: string,
+  topicsOf: (group: string) => Promise<Iterable<string>>,
+): Promise<void> {
+  await requireGroup(request, group, topicsOf);
+  if (permissionsOf(request).everywhere(['operate'])) return;
+  const topics = [...(await topicsOf(group))];
+  const need = needToDelete(group, topics);
+  await reviewAgain(request, need);
+  if (permissionsOf(request).deletesGroup(group, topics)) return;
+  const identity = identityOf(request.raw.headers);
+  const undecided = identity?.undecided?.(need);
+  if (undecided) throw undecided;
+  if (identity?.ruleFor === undefined)
+    throw forbidden(need.roles, `for the group ${JSON.stringify(group)}, and does not name it with groups=`);
+  const rule = identity.ruleFor('operate', GROUPS + group);
+  throw new LoggerError('forbidden', `${identity.name} needs the RBAC rule ${rule}`, challengeOf('operate'));
 }
 
 /** For a request in progress: the error if its token has been removed or limited since, and may no longer cover it. Otherwise null. */

@@ -9,7 +9,7 @@ import type { ApiContext } from '../context.ts';
 import { FORWARD_PARAMETER, forwardIfAsked } from '../leader/forward.ts';
 import { refuseUnlessLeading } from '../leader/redirect.ts';
 import { json, type Operation, parameter } from '../openapi.ts';
-import { permissionsOf, requireGroup, undecidedOf } from '../request/access.ts';
+import { permissionsOf, requireGroup, requireGroupDeletion, undecidedOf } from '../request/access.ts';
 import { refuseBody } from '../request/body.ts';
 import { fieldOf, readQuery, wholeNumber } from '../request/parameters.ts';
 import { eachTopic, inPath, named } from '../request/rule.ts';
@@ -20,6 +20,7 @@ const OFFSET_ROUTE = '/api/v1/groups/:group/offsets/:topic';
 const LIMITS = [1, 1000] as const;
 const PARTITIONS = [0, 2 ** 31 - 1] as const;
 const GROUP_ROLES = ['read', 'operate'] as const;
+const DELETING_ROLES = ['operate', 'read'] as const;
 const CHUNK_CHARS = 64 * 1024;
 
 interface GroupPath {
@@ -60,7 +61,7 @@ export function groupRoutes(app: FastifyInstance, context: ApiContext): void {
       refuseUnlessLeading(service);
       readQuery(request.query, []);
       refuseBody(request.raw);
-      await requireGroup(request, request.params.group, topicsOf);
+      await requireGroupDeletion(request, request.params.group, topicsOf);
       await service.groups.deleteGroup(request.params.group);
       return reply.code(204).send();
     },
@@ -78,7 +79,7 @@ export function groupRoutes(app: FastifyInstance, context: ApiContext): void {
     refuseUnlessLeading(service);
     const partition = partitionIn(request);
     refuseBody(request.raw);
-    await requireGroup(request, request.params.group, topicsOf);
+    await requireGroupDeletion(request, request.params.group, topicsOf);
     await service.groups.delete(request.params.group, request.params.topic, partition);
     return reply.code(204).send();
   });
@@ -91,7 +92,7 @@ function partitionIn({ query }: FastifyRequest): number | undefined {
 
 /** In chunks, as the client takes them: all groups together can be tens of megabytes. */
 async function* groupsAsJson(
-  groups: Iterable<GroupInfo> | AsyncIterable<GroupInfo>,
+  groups: AsyncIterable<GroupInfo>,
   more: { readonly total?: number; readonly partial?: boolean },
 ): AsyncGenerator<string> {
   let chunk = '{"groups":[';
@@ -114,11 +115,16 @@ const GET_GROUPS: Operation = {
   rule: { roles: GROUP_ROLES, topics: eachTopic },
   mayRedirect: true,
   parameters: [
-    parameter('query', 'limit', 'Only this many groups with the highest lag, highest first', {
-      type: 'integer',
-      minimum: LIMITS[0],
-      maximum: LIMITS[1],
-    }),
+    parameter(
+      'query',
+      'limit',
+      'Only this many groups with the highest lag, highest first. Abandoned groups come last',
+      {
+        type: 'integer',
+        minimum: LIMITS[0],
+        maximum: LIMITS[1],
+      },
+    ),
     FORWARD_PARAMETER,
   ],
   responses: { '200': json('The groups', GROUPS) },
@@ -138,13 +144,15 @@ const offsetParameters = (partition: string) => [
     maximum: PARTITIONS[1],
   }),
 ];
+const WHO_DELETES = 'The role `read` is enough only if the token or a Role names the group.';
 const STORING = ['topics-unsupported', 'outcome-unknown', 'overloaded', 'disk-full'] as const;
 
 const DELETE_GROUP: Operation = {
   operationId: 'deleteGroup',
   summary: 'Delete a consumer group with all its offsets',
+  description: WHO_DELETES,
   tags: ['log'],
-  rule: { roles: GROUP_ROLES, topics: () => named() },
+  rule: { roles: DELETING_ROLES, topics: () => named() },
   mayRedirect: true,
   parameters: [GROUP_PARAMETER],
   responses: { '204': { description: 'It is deleted' } },
@@ -177,9 +185,9 @@ const PUT_OFFSET: Operation = {
 const DELETE_OFFSET: Operation = {
   operationId: 'deleteGroupOffset',
   summary: 'Forget how far a group is in a topic',
-  description: 'With its last offset, the group is deleted.',
+  description: `With its last offset, the group is deleted. ${WHO_DELETES}`,
   tags: ['log'],
-  rule: { roles: GROUP_ROLES, topics: inPath },
+  rule: { roles: DELETING_ROLES, topics: inPath },
   mayRedirect: true,
   parameters: offsetParameters('Only in this partition; by default in all'),
   responses: { '204': { description: 'It has no offset there' } },

@@ -81,7 +81,7 @@ export function addGroupCommands(dlog: Parent): void {
     { act: describeGroup, roles: ['read'] },
   );
   runs(resetCommand(groups), { act: resetGroup, roles: ['read'], writes: true });
-  runs(deleteCommand(groups), { act: deleteGroup, roles: ['read'], writes: true });
+  runs(deleteCommand(groups), { act: deleteGroup, roles: ['operate'], writes: true });
 }
 
 async function listGroups(context: CommandContext): Promise<void> {

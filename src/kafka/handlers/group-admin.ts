@@ -11,7 +11,7 @@ import { mapInTurns } from '../../lib/turns.ts';
 import { KAFKA_ERRORS } from '../errors.ts';
 import type { Handlers, KafkaContext } from '../types.ts';
 import type { ResponseOf } from '../wire/schema.ts';
-import { coordinate, mayUseGroup, oneByOne } from './groups.ts';
+import { coordinate, mayDeleteGroup, mayUseGroup, oneByOne } from './groups.ts';
 import { DESCRIBING } from './partition.ts';
 
 /** Since this version an unknown group is an error. Before, it is dead. */
@@ -38,9 +38,13 @@ function distinct(ids: readonly string[]): readonly string[] {
 }
 
 /** For a client that may describe groups. */
-function operationsOf(isAsked: boolean, context: KafkaContext): { readonly authorizedOperations?: number } {
-  const changing = context.permissions.somewhere(['read']) ? OPERATIONS.read | OPERATIONS.delete : 0;
-  return isAsked ? { authorizedOperations: OPERATIONS.describe | changing } : {};
+async function operationsOf(
+  groupId: string,
+  context: KafkaContext,
+): Promise<{ authorizedOperations: number }> {
+  const reading = context.permissions.somewhere(['read']) ? OPERATIONS.read : 0;
+  const mayDelete = await mayDeleteGroup(context, context.service.groups.coordinator(), groupId);
+  return { authorizedOperations: OPERATIONS.describe | reading | (mayDelete ? OPERATIONS.delete : 0) };
 }
 
 export const groupAdminHandlers = {
@@ -77,10 +81,13 @@ export const groupAdminHandlers = {
       coordinate(
         context,
         { groupId, roles: DESCRIBING },
-        (coordinator) => {
+        async (coordinator) => {
           const group = coordinator.find(groupId);
           if (group?.kind === 'classic')
-            return { ...describeClassic(group), ...operationsOf(includeAuthorizedOperations, context) };
+            return {
+              ...describeClassic(group),
+              ...(includeAuthorizedOperations && (await operationsOf(groupId, context))),
+            };
           const isError = context.version >= GROUP_NOT_FOUND_SINCE;
           const errorCode = isError ? KAFKA_ERRORS.GROUP_ID_NOT_FOUND : KAFKA_ERRORS.NONE;
           return missingClassic(groupId, errorCode, whyMissing(groupId, group));
@@ -100,7 +107,7 @@ export const groupAdminHandlers = {
           if (group?.kind === 'consumer')
             return {
               ...(await describeConsumer(group, context)),
-              ...operationsOf(includeAuthorizedOperations, context),
+              ...(includeAuthorizedOperations && (await operationsOf(groupId, context))),
             };
           return missingConsumer(groupId, KAFKA_ERRORS.GROUP_ID_NOT_FOUND, whyMissing(groupId, group));
         },
@@ -114,7 +121,7 @@ export const groupAdminHandlers = {
       groupId,
       errorCode: await coordinate<number>(
         context,
-        { groupId },
+        { groupId, roles: DESCRIBING, deletes: true },
         async (coordinator) => {
           await coordinator.deleteGroup(groupId);
           return KAFKA_ERRORS.NONE;

@@ -7,12 +7,13 @@
 
 import { type CommittedOffset, type Coordinator, inPartition, partitionKey } from '../../groups/index.ts';
 import { mapInTurns } from '../../lib/turns.ts';
+import type { AccessRole } from '../../security/index.ts';
 import type { ServedTopic } from '../../service/index.ts';
 import { KAFKA_ERRORS } from '../errors.ts';
 import type { Handlers, KafkaContext } from '../types.ts';
 import type { RequestOf, ResponseOf } from '../wire/schema.ts';
 import { coordinate, oneByOne } from './groups.ts';
-import { isLeading, mapPartitions, mayUse, unknownTopic } from './partition.ts';
+import { DESCRIBING, isLeading, mapPartitions, mayUse, unknownTopic } from './partition.ts';
 
 /** Kafka's default. */
 const METADATA_MAX_CHARS = 4096;
@@ -20,6 +21,7 @@ const METADATA_MAX_CHARS = 4096;
 const GROUP_NOT_FOUND_SINCE = 9;
 /** Since this version one request may ask for several groups. */
 const MANY_GROUPS_SINCE = 8;
+const READING: readonly AccessRole[] = ['read'];
 
 type Group = RequestOf<'OffsetFetch'>['groups'][number];
 type GroupAnswer = ResponseOf<'OffsetFetch'>['groups'][number];
@@ -77,13 +79,13 @@ export const groupOffsetHandlers = {
   async OffsetDelete({ groupId, topics }, context) {
     return coordinate<ResponseOf<'OffsetDelete'>>(
       context,
-      { groupId },
+      { groupId, roles: DESCRIBING, deletes: true },
       async (coordinator) => {
         const asked: { topic: string; partition: number }[] = [];
         const judged = await mapPartitions(
           topics,
           ({ name }, { partitionIndex }) => {
-            const errorCode = missingError({ name, topicId: '' }, partitionIndex, context);
+            const errorCode = missingError({ name, topicId: '' }, partitionIndex, context, DESCRIBING);
             if (errorCode === KAFKA_ERRORS.NONE) asked.push({ topic: name, partition: partitionIndex });
             return { partitionIndex, errorCode };
           },
@@ -112,12 +114,12 @@ const topicOf = ({ name, topicId }: NameOrId, { service }: KafkaContext): Served
   service.topics.find(name === '' ? { id: topicId } : { name });
 
 /** A token without the role is refused for the group, as clients expect. */
-const isDenied = (asked: NameOrId, context: KafkaContext): boolean =>
-  context.permissions.somewhere(['read']) && !mayUse(asked, context, ['read']);
+const isDenied = (asked: NameOrId, context: KafkaContext, roles = READING): boolean =>
+  context.permissions.somewhere(roles) && !mayUse(asked, context, roles);
 
 /** The error for a partition that this logger does not have, or that the client may not read; 0 if there is none. */
-function missingError(asked: NameOrId, index: number, context: KafkaContext): number {
-  if (isDenied(asked, context)) return KAFKA_ERRORS.TOPIC_AUTHORIZATION_FAILED;
+function missingError(asked: NameOrId, index: number, context: KafkaContext, roles = READING): number {
+  if (isDenied(asked, context, roles)) return KAFKA_ERRORS.TOPIC_AUTHORIZATION_FAILED;
   const topic = topicOf(asked, context);
   if (topic?.partitions[index] !== undefined) return KAFKA_ERRORS.NONE;
   const errorCode = unknownTopic(topic ?? asked, context, KAFKA_ERRORS.NOT_COORDINATOR);

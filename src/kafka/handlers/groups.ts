@@ -5,7 +5,7 @@
 
 import { type Coordinator, GroupRefusal, partitionKey, partitionsByTopic } from '../../groups/index.ts';
 import { loopShare } from '../../lib/loop-share.ts';
-import type { AccessRole } from '../../security/index.ts';
+import { type AccessRole, needToDelete } from '../../security/index.ts';
 import { KAFKA_ERRORS } from '../errors.ts';
 import type { Handlers, KafkaContext } from '../types.ts';
 import type { RequestOf, ResponseOf } from '../wire/schema.ts';
@@ -44,6 +44,8 @@ export interface Concerned {
   readonly roles?: readonly AccessRole[];
   /** The coordinator answers only a member, whose id nobody can guess, and which was checked when it joined. */
   readonly asMember?: boolean;
+  /** The request deletes the group or some of its offsets. */
+  readonly deletes?: boolean;
 }
 
 /** Whether the client's token covers the group and all its topics. */
@@ -57,6 +59,18 @@ export async function mayUseGroup(
   return ((await review?.({ roles, names, patterns: [] })) ?? permissions).onGroup(roles, groupId, names);
 }
 
+/** For a client that may use the group. */
+export async function mayDeleteGroup(
+  { permissions, review }: KafkaContext,
+  coordinator: Coordinator,
+  groupId: string,
+): Promise<boolean> {
+  if (permissions.everywhere(['operate'])) return true;
+  const topics = await coordinator.topicsOf(groupId);
+  if (permissions.deletesGroup(groupId, topics)) return true;
+  return ((await review?.(needToDelete(groupId, topics))) ?? permissions).deletesGroup(groupId, topics);
+}
+
 /** Asks the coordinator. If it refuses, or the client may not ask, `refused` makes the response. */
 export async function coordinate<Answer>(
   context: KafkaContext,
@@ -64,7 +78,7 @@ export async function coordinate<Answer>(
   ask: (coordinator: Coordinator) => Answer | Promise<Answer>,
   refused: (refusal: Refused) => Answer,
 ): Promise<Answer> {
-  const { roles = ['read'] } = concerned;
+  const { groupId, roles = ['read'], deletes } = concerned;
   const denied = { errorCode: KAFKA_ERRORS.GROUP_AUTHORIZATION_FAILED, errorMessage: null, memberId: '' };
   if (!context.permissions.somewhere(roles)) return refused(denied);
   // Many small requests, or one about many groups, take as long as a large one.
@@ -73,6 +87,7 @@ export async function coordinate<Answer>(
     const coordinator = context.service.groups.coordinator();
     const isLimited = !context.permissions.everywhere(roles);
     if (isLimited && !(await mayUseGroup(context, coordinator, concerned))) return refused(denied);
+    if (deletes && !(await mayDeleteGroup(context, coordinator, groupId ?? ''))) return refused(denied);
     return await ask(coordinator);
   } catch (error) {
     if (!(error instanceof GroupRefusal)) throw error;

@@ -54,8 +54,8 @@ export interface Command extends GroupCommand, PackCommand, BucketCommand {
 }
 
 /**
- * The command that raises the level. Every other command also deletes the consumer groups that have been idle for too long, but an upgrade
- * must not. The group table of every release skips a command with an invalid group id, so this one carries an empty id.
+ * The command that raises the level. On 0.11.0, every other command also deletes the consumer groups that have been idle for seven
+ * days, but an upgrade must not. The group table skips a command with an invalid group id, so this one carries an empty id.
  */
 export const raiseTo = (level: number): Command => ({ format: level, deleteGroup: '' });
 

@@ -111,11 +111,10 @@ export async function restoredTables(
   snapshot: Buffer,
   bucket: BucketState,
   defaultName: string,
-  nowMs: number,
 ): Promise<Buffer> {
   const decoded = await inTurns(decodingOf(snapshot));
   if (decoded?.offset !== bucket.savedBelow) throw new RefusedError('the tables are not those of the backup');
   const { table, offset, topics } = decoded;
-  topics.restoreFrom(bucket, defaultName, nowMs);
+  topics.restoreFrom(bucket, defaultName);
   return await inTurns(encodingOf(table, offset, topics));
 }

@@ -406,9 +406,8 @@ export class TopicTable implements TablesAt {
   }
 
   /** See `restoredTables`. If the new cluster wants another name for the default topic, it renames it with the groups' offsets. */
-  restoreFrom(bucket: BucketState, defaultName: string, nowMs: number): void {
+  restoreFrom(bucket: BucketState, defaultName: string): void {
     this.#packs.restoreFrom(bucket, this);
-    this.#groups.renewAll(nowMs);
     this.#renamed ??= { from: null, to: defaultName };
   }
 

@@ -199,7 +199,7 @@ function groupGauges({ readEach }: Instruments, { groups }: GaugedParts): void {
   };
   readEach(
     'group_lag_records',
-    `Records of a topic that a consumer group has still to read; only on the leader, and only the ${LAGS_MAX} highest`,
+    `Records of a topic that a consumer group has still to read; only on the leader, only the ${LAGS_MAX} highest, and not for abandoned groups`,
     ['group', 'topic'],
     async () => (await highestLags()).map(({ group, topic, lag }) => [group, topic, lag] as const),
   );

@@ -6,11 +6,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { stampBatch } from '../../../src/batch/index.ts';
-import { GROUP_EXPIRY_MS } from '../../../src/groups/table.ts';
 import { realClock } from '../../../src/lib/clock.ts';
 import * as today from '../../../src/log/index.ts';
 import { Appends } from '../../../src/service/index.ts';
 import { unpack } from '../../compat/contents.ts';
+import { WEEK_MS } from '../../support/groups.ts';
 import { neverRoom } from '../../support/log-fixture.ts';
 import { lastRelease } from '../../support/releases.ts';
 
@@ -60,7 +60,7 @@ for (let level = 1; level < today.FORMAT_MIN; level += 1)
       assert.ok(log.tables.committed.groups.has('idle'));
     }
     const before = stateOf(log);
-    const nowMs = log.lastTimestampMs + 2 * GROUP_EXPIRY_MS;
+    const nowMs = log.lastTimestampMs + 2 * WEEK_MS;
     const replicated = { propose, time: { now: () => nowMs } };
     await new Appends({
       log,

@@ -5,11 +5,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { LogClient } from '../../../src/client/index.ts';
-import { GROUP_EXPIRY_MS } from '../../../src/groups/table.ts';
 import { FORMAT, FORMAT_MIN } from '../../../src/log/index.ts';
 import { sharedConsul } from '../../support/consul.ts';
 import { eventually } from '../../support/eventually.ts';
 import { succeed, valuesAt } from '../../support/features.ts';
+import { WEEK_MS } from '../../support/groups.ts';
 import type { LoggerProcess } from '../../support/logger-process.ts';
 import { Loggers } from '../../support/loggers.ts';
 import { lastRelease } from '../../support/releases.ts';
@@ -86,7 +86,7 @@ test('a log keeps its level while the last release leads, and its idle groups su
   const [upgraded, ...others] = loggers.all;
   const setClocks = (ms: number) =>
     Promise.all(loggers.all.map(({ id }) => writeFile(join(clocks, id), String(ms))));
-  await setClocks(-2 * GROUP_EXPIRY_MS);
+  await setClocks(-2 * WEEK_MS);
   for (const logger of loggers.all) logger.start(PREVIOUS);
   await succeed(await loggers.inSync(), 'POST', '/log', ['a', 'b']);
   await using client = new LogClient({ target: loggers.apis });
@@ -106,6 +106,17 @@ test('a log keeps its level while the last release leads, and its idle groups su
     const ids = (await client.groups()).map(({ id }) => id);
     assert.deepEqual(ids.sort(), ['billing', 'shipping'], logger.id);
   }
+
+  // Any other command makes the last release forget both groups. The one that is used again returns there.
+  await lead(loggers, upgraded);
   await client.createTopic('orders');
-  assert.deepEqual(await client.groups(), [], 'they were due');
+  assert.equal((await client.groups()).length, 2);
+  await client.setGroupOffset('billing', 'orders', 0);
+  await lead(loggers, others[0]);
+  const topics = [
+    { topic: loggers.cluster, offset: 1 },
+    { topic: 'orders', offset: 0 },
+  ];
+  const groups = await client.groups();
+  assert.partialDeepStrictEqual([groups.length, groups], [1, [{ id: 'billing', topics }]]);
 });

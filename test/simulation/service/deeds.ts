@@ -119,15 +119,15 @@ const handOver: Deed = (cluster) => {
   );
 };
 
-/** Two or three of these make producers and groups expire, unless they were active in between. */
+/** Two or three of these make producers expire and groups count as abandoned, unless they were active in between. */
 const daysPass: Deed = (cluster) => {
   const days = cluster.world.random.pick([2, 3, 4, 6]);
   cluster.trace(`${days} days pass`);
   cluster.world.skip(days * DAY_MS);
 };
 
-/** Time passes until a group is about to expire, so that its next commit comes just before or after that. */
-const nearExpiry: Deed = (cluster) => {
+/** Time passes until a group is nearly abandoned, so that its next commit comes just before or after that. */
+const nearlyAbandoned: Deed = (cluster) => {
   const { world, checker } = cluster;
   const groups = [...checker.ledger.last.groups.values()];
   if (groups.length === 0) return;
@@ -145,7 +145,7 @@ const DEEDS: readonly (readonly [number, Deed])[] = [
   [3, slowDisks],
   [2, handOver],
   [3, daysPass],
-  [1, nearExpiry],
+  [1, nearlyAbandoned],
   [2, anyFault],
 ];
 

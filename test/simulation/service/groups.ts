@@ -7,12 +7,12 @@ import { endIn, type State } from '../model.ts';
 import { outcomeOf, type Question, Unanswered, type Visit } from './visit.ts';
 
 const GROUPS = ['billing', 'search', 'archive'];
-/** The only group with a member, which keeps it from expiring. */
+/** The only group with a member, so it is never idle. */
 const STAFFED = 'staffed';
 const MEMBER = 'member';
 const RENEWAL_MS = 3_600_000;
 
-/** The last ones are rare, so they expire. */
+/** The last ones are rare, so they are idle for days. */
 const someGroup = ({ random }: Visit): string => GROUPS[Math.floor(random.skewed(0, GROUPS.length))]!;
 
 const offsetIn = ({ groups }: State, group: string, topic: string): number | null =>
@@ -92,7 +92,9 @@ export const listGroups: Question = async (visit) => {
   const listed: GroupInfo[] = [];
   for await (const group of await visit.front.service.groups.list()) listed.push(group);
   for (const group of GROUPS) {
-    const progress = listed.find(({ id }) => id === group)?.topics.find(({ topic }) => topic === name);
+    const inTopic = listed.find(({ id }) => id === group)?.topics.find(({ topic }) => topic === name);
+    // Groups read only the first partition here.
+    const progress = inTopic?.partitions?.[0] ?? inTopic;
     const isCurrent = visit.states.some(
       (state) => offsetIn(state, group, name) === (progress?.offset ?? null),
     );
@@ -142,7 +144,7 @@ export const deleteOffset: Question = async (visit) => {
   visit.require(isDeleted, `a deletion in ${group} was acknowledged, but is not committed`);
 };
 
-/** A read for a group postpones its expiry, unless that was done within the last hour. */
+/** A read for a group marks it as used, unless that was done within the last hour. */
 export const renewGroup: Question = async (visit) => {
   const { front, checker, topic } = visit;
   const group = someGroup(visit);

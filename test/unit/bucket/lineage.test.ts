@@ -197,7 +197,7 @@ test('a leader that finds newer records in its folder saves into a new one', asy
   assert.notEqual(folderOf(log.tables.committed.bucket.backup), folder);
 });
 
-test('the groups of a restored log expire seven days after the restore', async () => {
+test('a restored log keeps the groups of an old backup', async () => {
   const bucket = new MemoryBucket();
   const commit = (group: string) => ({
     commitOffsets: { group, offsets: [{ topic: 'default', offset: 0, leaderEpoch: 1, metadata: '' }] },
@@ -206,12 +206,7 @@ test('the groups of a restored log expire seven days after the restore', async (
   await original.command(commit('billing'));
   await original.save();
   const { log, clock, command } = await leaderIn(bucket, { restoreFrom: URL, nowMs: 40 * DAY_MS });
-  for (const [day, isKept] of [
-    [46, true],
-    [47, false],
-  ] as const) {
-    clock.ms = day * DAY_MS;
-    await command(commit('other'));
-    assert.equal(log.tables.atEnd.groups.has('billing'), isKept);
-  }
+  clock.ms = 50 * DAY_MS;
+  await command(commit('other'));
+  assert.ok(log.tables.atEnd.groups.has('billing'));
 });

@@ -6,6 +6,7 @@ import { test } from 'node:test';
 import { BOUNDS } from '../../../src/api/bounds.ts';
 import { PRODUCER_EPOCH_MAX, SEQUENCE_MODULUS } from '../../../src/batch/batch.ts';
 import { GROUP_RENEWAL_MS } from '../../../src/groups/coordinator.ts';
+import { GROUP_ABANDONED_MS } from '../../../src/groups/eviction.ts';
 import {
   GROUP_ASSIGNMENTS_MAX_BYTES,
   GROUP_MAX_BYTES,
@@ -14,7 +15,6 @@ import {
   WIDE_GROUPS_MAX_BYTES,
 } from '../../../src/groups/room.ts';
 import { GROUP_PATTERNS_MAX } from '../../../src/groups/subscriptions.ts';
-import { GROUP_EXPIRY_MS } from '../../../src/groups/table.ts';
 import {
   BATCH_MAX_SIZE_BYTES,
   BATCHES_PER_PRODUCER,
@@ -61,7 +61,7 @@ const LIMITS = {
   UNWRITTEN_MAX_BYTES,
   LEADER_WAIT_MS,
   CATCH_UP_RATE,
-  GROUP_EXPIRY_MS,
+  GROUP_ABANDONED_MS,
   GROUP_RENEWAL_MS,
   WIDE_GROUPS_MAX_BYTES,
   GROUPS_MAX_BYTES,

@@ -1,4 +1,4 @@
-// What holds for groups of both protocols: expiry, deletion, limits, and work that waits for its turn.
+// What holds for groups of both protocols: renewal, deletion, limits, and work that waits for its turn.
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import type { ConsumerHeartbeat } from '../../../src/groups/consumer-heartbeat.ts';
@@ -10,12 +10,11 @@ import {
   WIDE_GROUPS_MAX_BYTES,
 } from '../../../src/groups/room.ts';
 import { GROUP_PATTERNS_MAX } from '../../../src/groups/subscriptions.ts';
-import { GROUP_EXPIRY_MS } from '../../../src/groups/table.ts';
 import { PARTITIONS_MAX } from '../../../src/limits.ts';
-import { joining, refusalOf, SimulatedGroups } from '../../support/groups.ts';
+import { joining, refusalOf, SimulatedGroups, WEEK_MS } from '../../support/groups.ts';
 
 const NOBODY = { memberId: '', instanceId: null, generation: -1 };
-const DAY_MS = GROUP_EXPIRY_MS / 7;
+const DAY_MS = WEEK_MS / 7;
 
 const commit = ({ coordinator }: SimulatedGroups, group: string, metadata = '') =>
   coordinator.commit(group, NOBODY, [{ topic: 'topic', offset: 1, leaderEpoch: -1, metadata }]);
@@ -51,8 +50,8 @@ async function consumerMember(groups: SimulatedGroups) {
   return () => heartbeat(groups, { epoch });
 }
 
-describe('expiry', () => {
-  test('a group that is renewed stays, and one that is not expires', async () => {
+describe('idle groups', () => {
+  test('a group that is not renewed counts as abandoned, and keeps its offsets', async () => {
     const groups = new SimulatedGroups();
     await commit(groups, 'polled');
     await commit(groups, 'forgotten');
@@ -61,8 +60,11 @@ describe('expiry', () => {
       if (day % 3 === 0) groups.failover();
       await groups.coordinator.renew('polled');
     }
-    assert.deepEqual(groups.coordinator.ids(), ['polled']);
-    assert.equal(groups.table.offset('polled', 'topic')?.offset, 1);
+    assert.deepEqual(
+      groups.coordinator.ids().filter((id) => groups.coordinator.isAbandoned(id)),
+      ['forgotten'],
+    );
+    for (const id of ['polled', 'forgotten']) assert.equal(groups.table.offset(id, 'topic')?.offset, 1);
   });
 
   test('many renewals within an hour cost one command', async () => {
@@ -86,7 +88,7 @@ describe('expiry', () => {
       await commit(groups, 'group');
       const beat = await join(groups);
       for (let week = 0; week < 10; week += 1) {
-        groups.nowMs += GROUP_EXPIRY_MS;
+        groups.nowMs += WEEK_MS;
         await commit(groups, 'other');
         groups.failover();
         await beat();

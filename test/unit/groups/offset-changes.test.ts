@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { GROUP_EXPIRY_MS } from '../../../src/groups/table.ts';
-import { refusalOf, SimulatedGroups } from '../../support/groups.ts';
+import { refusalOf, SimulatedGroups, WEEK_MS } from '../../support/groups.ts';
 
 const NOBODY = { memberId: '', instanceId: null, generation: -1 };
 
@@ -30,7 +29,6 @@ const DOUBTS: Record<string, (groups: SimulatedGroups) => unknown> = {
   'another commit is on its way': (groups) => commit(groups, 1, 9, 9),
   'a deletion is on its way': (groups) => void groups.coordinator.deleteGroup('group'),
   'a failed commit may still take effect': (groups) => commit(groups, 1, 9, 9) && groups.failStores(),
-  'the group may expire first': (groups) => groups.pass(GROUP_EXPIRY_MS),
 };
 for (const [doubt, cause] of Object.entries(DOUBTS))
   test(`it stores all offsets if ${doubt}`, async () => {
@@ -38,3 +36,14 @@ for (const [doubt, cause] of Object.entries(DOUBTS))
     await cause(groups);
     assert.deepEqual(commit(groups, 1, 2, 3), [1, 2, 3]);
   });
+
+test('the first commit after a long time repeats all offsets, and the second does not undo the first', async () => {
+  const groups = await committed();
+  await groups.pass(WEEK_MS);
+  commit(groups, 8);
+  commit(groups, 9);
+  const stored = groups.commands.map(({ commitOffsets }) =>
+    commitOffsets?.offsets.map(({ offset }) => offset),
+  );
+  assert.deepEqual(stored.slice(1), [[1, 2, 3], [8], [9]]);
+});

@@ -6,11 +6,11 @@ import { Gatherer } from '../../../src/groups/gatherer.ts';
 import { inPartition } from '../../../src/groups/offsets.ts';
 import {
   type CommittedOffset,
-  GROUP_EXPIRY_MS,
   type GroupCommand,
   GroupTable,
   type StoredMembership,
 } from '../../../src/groups/table.ts';
+import { WEEK_MS } from '../../support/groups.ts';
 
 const offsetOf = (topic: string, offset = 1, metadata = ''): CommittedOffset => ({
   topic,
@@ -29,19 +29,16 @@ const withMembers = (group: string, ...ids: string[]): GroupCommand => {
   return { setMembers: { group, membership } };
 };
 
-test('a group expires a week after it lost its last member or committed without members', () => {
+test('a group stays, with the time when it lost its last member or committed without members', () => {
   const table = new GroupTable();
-  const passes = (ms: number): string[] => {
-    table.apply(commit('other', offsetOf('topic')), ms);
-    return [...table.ids()].filter((id) => id !== 'other');
-  };
   table.apply(withMembers('left', 'a'), 0);
   table.apply(commit('left', offsetOf('topic')), 0);
   table.apply(commit('alone', offsetOf('topic')), 10);
-  assert.deepEqual(passes(2 * GROUP_EXPIRY_MS), ['left']);
-  table.apply(withMembers('left'), 2 * GROUP_EXPIRY_MS);
-  assert.deepEqual(passes(3 * GROUP_EXPIRY_MS - 1), ['left']);
-  assert.deepEqual(passes(3 * GROUP_EXPIRY_MS), []);
+  assert.equal(table.idleSinceMs('left'), null);
+  table.apply(withMembers('left'), 20);
+  table.apply(commit('other', offsetOf('topic')), 100 * WEEK_MS);
+  assert.deepEqual([table.idleSinceMs('left'), table.idleSinceMs('alone')], [20, 10]);
+  assert.deepEqual(table.offsets('alone'), [offsetOf('topic')]);
 });
 
 test('a deleted topic takes its offsets along, and groups that have nothing else', () => {
@@ -76,7 +73,7 @@ test('a table restored from a snapshot continues like the original', () => {
     fc.tuple(name, fc.array(name)).map(([group, topics]) => ({ deleteOffsets: { group, topics } })),
     name.map((deleteGroup) => ({ deleteGroup })),
   );
-  const steps = fc.array(fc.tuple(anyCommand, fc.integer({ min: 0, max: GROUP_EXPIRY_MS }), fc.boolean()));
+  const steps = fc.array(fc.tuple(anyCommand, fc.integer({ min: 0, max: WEEK_MS }), fc.boolean()));
   fc.assert(
     fc.property(steps, (all) => {
       const original = new GroupTable();
@@ -118,18 +115,16 @@ test('the table equals one that looks at every group after every command', () =>
   fc.assert(
     fc.property(fc.array(step, { size: 'medium' }), (steps) => {
       let table = new GroupTable();
-      const plain = new Map<string, { topics: Set<string>; sinceMs: number }>();
+      const plain = new Map<string, { topics: Set<string> }>();
       let nowMs = 0;
       for (const { group, topics, kind, halfDays } of steps) {
-        nowMs += (halfDays * GROUP_EXPIRY_MS) / 14;
+        nowMs += (halfDays * WEEK_MS) / 14;
         if (kind === 'copy') table = table.copy();
         else if (kind === 'commit') {
           table.apply(commit(group, ...topics.map((topic) => offsetOf(topic))), nowMs);
           plain.set(group, {
             topics: new Set([...(plain.get(group)?.topics ?? []), ...topics]),
-            sinceMs: nowMs,
           });
-          for (const [id, { sinceMs }] of plain) if (nowMs - sinceMs >= GROUP_EXPIRY_MS) plain.delete(id);
         } else
           for (const topic of topics) {
             table.deleteTopic(topic);

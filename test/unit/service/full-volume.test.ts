@@ -257,7 +257,7 @@ test('groups commit on a full volume, and commits that change nothing take no sp
   assert.equal(log.end, end);
   clock.nowMs += 2 * 3600_000;
   await commit(7);
-  assert.equal(log.end, end + 1, 'the group would expire');
+  assert.equal(log.end, end + 1, 'the group would count as abandoned');
   await commit(8);
   assert.equal(log.tables.committed.groups.offset('readers', 'test').offset, 8);
 });

@@ -2,11 +2,11 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { encodeBatch, recordsOf, stampBatch } from '../../../src/batch/index.ts';
-import { GROUP_EXPIRY_MS } from '../../../src/groups/table.ts';
 import { realClock } from '../../../src/lib/clock.ts';
 import { DEFAULT_PLACE, encodeCommands, FORMAT, FORMAT_MIN } from '../../../src/log/index.ts';
 import { Proposals } from '../../../src/logger/driver/proposals.ts';
 import { Storage } from '../../../src/logger/storage.ts';
+import { WEEK_MS } from '../../support/groups.ts';
 import { freshLog } from '../../support/log-fixture.ts';
 import { appendTo, serviceOn } from '../../support/service.ts';
 
@@ -100,17 +100,17 @@ test('readers of the default topic share one copy of its recent batches, but not
   assert.deepEqual(shown(await read(2)), ['2 next']);
 });
 
-test('the raise keeps groups that have been idle beyond their expiry, and the next command does not', async (t) => {
+test('the raise and later commands keep groups that have been idle for weeks', async (t) => {
   const { log, state, storage, topics, oldCommand } = await leader(t);
   const offsets = [{ topic: 'test', offset: 0, leaderEpoch: -1, metadata: '' }];
   for (const group of ['billing', 'shipping']) await oldCommand({ commitOffsets: { group, offsets } });
   const before = log.tables.committed.groups.toJSON();
-  state.nowMs += 2 * GROUP_EXPIRY_MS;
+  state.nowMs += 2 * WEEK_MS;
   await storage.raiseFormat();
   assert.equal(log.tables.committed.format, FORMAT_MIN);
   assert.deepEqual([before.length, log.tables.committed.groups.toJSON()], [2, before]);
   await topics.create('orders');
-  assert.deepEqual(log.tables.committed.groups.toJSON(), []);
+  assert.deepEqual(log.tables.committed.groups.toJSON(), before);
 });
 
 test('a command that comes before the raise takes it along, so its wide numbers count', async (t) => {

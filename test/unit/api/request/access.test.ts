@@ -60,8 +60,9 @@ const ALLOWED: Readonly<Record<string, readonly [AccessRole, ...AccessRole[]]>> 
   'GET /api/v1/groups': ['read', 'operate'],
   // As over Kafka's protocol, readers commit their own offsets.
   'PUT /api/v1/groups/{group}/offsets/{topic}': ['read', 'operate'],
-  'DELETE /api/v1/groups/{group}/offsets/{topic}': ['read', 'operate'],
-  'DELETE /api/v1/groups/{group}': ['read', 'operate'],
+  // A reader's token must name the group: see group-deletion.test.ts.
+  'DELETE /api/v1/groups/{group}/offsets/{topic}': ['operate'],
+  'DELETE /api/v1/groups/{group}': ['operate'],
   'POST /api/v1/register/rebuild': ['operate'],
   'POST /api/v1/leader/give-up': ['operate'],
   'POST /api/v1/backups': ['operate'],

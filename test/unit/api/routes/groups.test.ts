@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { GROUP_EXPIRY_MS } from '../../../../src/groups/table.ts';
 import {
   assertProblem,
   type RunningApi,
@@ -10,7 +9,7 @@ import {
   startWithoutTimers,
   until,
 } from '../../../support/api.ts';
-import { joining, refusalOf } from '../../../support/groups.ts';
+import { joining, refusalOf, WEEK_MS } from '../../../support/groups.ts';
 import { settle } from '../../../support/log-fixture.ts';
 import { appendTo } from '../../../support/service.ts';
 
@@ -152,9 +151,38 @@ test('a group is deleted although it has no offset', async (t) => {
   assertProblem(await remove(), 'unknown-group');
 });
 
-const DAY_MS = GROUP_EXPIRY_MS / 7;
+const DAY_MS = WEEK_MS / 7;
 
-test('a group that polls a quiet topic does not expire', async (t) => {
+test('a consumer that was stopped for eight days continues at its offset', async (t) => {
+  const api = await startApi(t);
+  api.logger.fill('a', 'b', 'c');
+  await set(api, 1);
+  api.logger.nowMs += 8 * DAY_MS;
+  await set(api, 0, 'other/offsets/test');
+  const rows = rowsOf(await send(`${api.url}/api/v1/log?group=billing&offset=latest`));
+  assert.deepEqual(
+    rows.map(({ value }) => value),
+    ['b', 'c'],
+  );
+});
+
+test('an abandoned group has no lag metric and is listed last, until it is used again', async (t) => {
+  const api = await startApi(t);
+  api.logger.fill('a', 'b', 'c');
+  const measured = async () => (await api.service.groups.highestLags(5)).map(({ group }) => group);
+  const listed = async () =>
+    JSON.parse((await send(`${api.url}/api/v1/groups?limit=5`)).text).groups.map(({ id }) => id);
+  await set(api, 0);
+  api.logger.nowMs += 6 * DAY_MS;
+  await set(api, 2, 'other/offsets/test');
+  assert.deepEqual(await measured(), ['billing', 'other']);
+  api.logger.nowMs += 2 * DAY_MS;
+  assert.deepEqual([await measured(), await listed()], [['other'], ['other', 'billing']]);
+  await set(api, 1);
+  assert.deepEqual([await measured(), await listed()], Array(2).fill(['billing', 'other']));
+});
+
+test('a group that polls a quiet topic is not abandoned', async (t) => {
   const api = await startApi(t);
   api.logger.fill('a');
   await set(api, 1);
@@ -163,9 +191,10 @@ test('a group that polls a quiet topic does not expire', async (t) => {
     await set(api, 0, 'other/offsets/test');
     assert.deepEqual(rowsOf(await send(`${api.url}/api/v1/log?group=billing`)), [], `day ${day}`);
   }
+  assert.equal(api.service.groups.coordinator().isAbandoned('billing'), false);
 });
 
-test('nor does one with an open event stream', async (t) => {
+test('nor is one with an open event stream', async (t) => {
   const api = await startApi(t, { bounds: { heartbeatMs: 5 } });
   api.logger.fill('a');
   await set(api, 1);
@@ -216,12 +245,22 @@ test('offsets and lag are by partition, and summed for the topic', async (t) => 
   const partitions = [
     { partition: 0, offset: 0, end: 2, lag: 2 },
     { partition: 1, offset: 3, end: 4, lag: 1 },
+    { partition: 2, offset: 0, end: 0, lag: 0, committed: false },
   ];
   assert.deepEqual((await groupsOf(api))[0].topics, [
     { topic: 'orders', offset: 3, end: 6, lag: 3, partitions },
   ]);
   await send(`${api.url}/api/v1/groups/billing/offsets/orders?partition=0`, { method: 'DELETE' });
-  assert.deepEqual((await groupsOf(api))[0].topics[0].partitions, partitions.slice(1));
+  assert.deepEqual((await groupsOf(api))[0].topics, [
+    {
+      topic: 'orders',
+      offset: 3,
+      end: 6,
+      lag: 3,
+      partitions: partitions.with(0, { ...partitions[0], committed: false }),
+    },
+  ]);
+  assert.partialDeepStrictEqual(await api.service.groups.highestLags(1), [{ group: 'billing', lag: 3 }]);
   await forget(api, 'orders');
   assert.deepEqual(await groupsOf(api), []);
 });
