@@ -49,10 +49,11 @@ test('JSON and protobuf store the same entry, whatever their coding and the orde
     if (rows.length > 0) await send(`${records}?below=${rows.length}`, { method: 'DELETE' });
     const { status, text } = await post(url, body, headers);
     assert.deepEqual([status, text], [204, '']);
-    for (const row of rowsOf(await send(`${url}/api/v1/log?from=${rows.length}`)))
+    for (const row of rowsOf(await send(`${url}/api/v1/log?offset=${rows.length}`)))
       rows.push(JSON.stringify({ value: row.value, headers: row.headers }));
   }
   assert.equal(appends[0].records, 1);
+  assert.match(rows[0], /Zoë.*loki\.time/);
   assert.deepEqual(rows, Array(7).fill(rows[0]));
   assert.deepEqual(await found(url), [
     {
