@@ -95,7 +95,7 @@ export const loggerSettings = {
   kubernetesAccess: flag(
     'DLOG_KUBERNETES_ACCESS',
     false,
-    'Whether Kubernetes RBAC authorizes tokens that are not in a token file. If so, the API and /metrics need a token, and the leader does not print pod logs',
+    'Whether Kubernetes RBAC authorizes tokens that are not in a token file. If so, the API and /metrics need a token',
   ),
   audit: flag(
     'DLOG_AUDIT',
@@ -292,7 +292,11 @@ export const loggerSettings = {
     [100, 10 * minutes],
     'How often the pod labels are checked',
   ),
-  printRecords: flag('DLOG_PRINT_RECORDS', true, 'Whether the leader prints each committed record on stdout'),
+  printRecords: flag(
+    'DLOG_PRINT_RECORDS',
+    true,
+    'Whether the leader prints each committed record on stdout. If the API needs tokens, it prints only the default topic',
+  ),
   printRate: whole(
     'DLOG_PRINT_RATE',
     100,
