@@ -35,7 +35,7 @@ export const ERRORS = {
   'invalid-producer': kind(400, 'The producer headers are incomplete or malformed'),
   'key-required': kind(400, 'A compacted topic takes only records with a key'),
   'partition-required': kind(400, 'The topic has several partitions, so the request must name one'),
-  'invalid-timestamp': kind(400, "A record's time is further from the log's than its topic allows"),
+  'invalid-timestamp': kind(400, "The topic does not accept a record's time"),
   'invalid-setting': kind(400, 'A setting of the topic is unknown, invalid or not supported'),
   'invalid-partitions': kind(400, 'The topic cannot have this number of partitions'),
   'invalid-query': kind(400, 'The search query is malformed', null, 'none'),

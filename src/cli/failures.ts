@@ -126,7 +126,7 @@ export const HINTS: Readonly<Record<FailureCode, string>> = {
   'invalid-producer': VERSIONS,
   'key-required': 'give each record a key, or set cleanup.policy=delete for the topic',
   'partition-required': 'name one with --partition; dlog search --json shows the partition of a record',
-  'invalid-timestamp': 'check the clock of the producer, and the settings message.timestamp.* of the topic',
+  'invalid-timestamp': 'check the settings message.timestamp.* of the topic, and the clock of the producer',
   'invalid-setting': 'dlog topics alter --help lists the settings',
   'invalid-partitions': 'partitions can only be added, and the default topic has one',
   'unknown-partition': 'partitions count from 0; dlog topics shows how many there are',

@@ -21,7 +21,7 @@ export async function change(wanted: Change, context: KafkaContext): Promise<Out
 async function perform(wanted: Change, service: LoggerService): Promise<Outcome> {
   try {
     if (wanted.kind === 'configure') await configure(wanted, service);
-    else await service.topics.autoCreate(wanted.topic, 'kafka');
+    else await service.topics.autoCreate(wanted.topic);
     return DONE;
   } catch (error) {
     return failed(error);

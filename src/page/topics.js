@@ -29,15 +29,13 @@ function usageCells(usage) {
 }
 
 /** @param {TopicInfo} topic */
-function topicRow({ name, partitions, settings, timestampType, usage }) {
+function topicRow({ name, partitions, settings, usage }) {
   const kept = partitions.reduce((sum, { first, commit }) => sum + commit - first, 0);
   const offsets = partitions.map(({ partition, first, commit }) => {
     const range = first === commit ? `empty at ${count(commit)}` : `${count(first)}–${count(commit - 1)}`;
     return partitions.length === 1 ? range : `${partition}: ${range}`;
   });
-  const all =
-    timestampType === 'CreateTime' ? { ...settings, 'message.timestamp.type': timestampType } : settings;
-  const set = Object.entries(all).map(([setting, value]) => `${setting}=${value}`);
+  const set = Object.entries(settings).map(([setting, value]) => `${setting}=${value}`);
   return element(
     'tr',
     {},

@@ -167,8 +167,13 @@ export class Appends {
 /** Why the settings of its topic do not allow a batch; null if they do. */
 function refusalOf(
   batch: OfferedBatch,
-  { maxMessageBytes: limitBytes, compacts }: TopicSettings,
+  { maxMessageBytes: limitBytes, compacts, timestampType }: TopicSettings,
 ): LoggerError | null {
+  if (batch.needsCreateTime && timestampType !== 'CreateTime')
+    return new LoggerError(
+      'invalid-timestamp',
+      'the topic would discard createTime: omit it, or give the topic the setting message.timestamp.type=CreateTime',
+    );
   const { length } = batch.bytes;
   if (limitBytes !== null && length > limitBytes)
     return new LoggerError(

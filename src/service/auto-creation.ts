@@ -4,7 +4,7 @@ import { LoggerError } from '../errors.ts';
 import type { Clock } from '../lib/clock.ts';
 import type { ReplicatedLog } from './replicated-log.ts';
 import { requireTopicName, reservedNameProblem } from './topic-changes.ts';
-import type { Origin, ServedTopic, Topics } from './types.ts';
+import type { ServedTopic, Topics } from './types.ts';
 
 /** Creations in progress. A client whose wish finds no room asks again. */
 export const AUTO_CREATIONS_MAX = 64;
@@ -34,7 +34,7 @@ export class AutoCreation {
   }
 
   /** Implements `Topics.autoCreate`. */
-  async create(name: string, origin: Origin): Promise<ServedTopic | null> {
+  async create(name: string): Promise<ServedTopic | null> {
     const topic = this.#topics.find({ name });
     if (topic !== undefined) return topic;
     requireTopicName(name);
@@ -49,17 +49,17 @@ export class AutoCreation {
       throw new LoggerError('unknown-topic', `there is no topic "${name}": ${remedy}`);
     }
     if (this.#parts.replicated.role.kind !== 'leader') throw new LoggerError('not-leader');
-    const creation = this.#running.get(name) ?? this.#begin(name, origin);
+    const creation = this.#running.get(name) ?? this.#begin(name);
     if (creation === null) return null;
     return await new Promise((resolve, reject) => {
       creation.then(resolve, reject).finally(this.#parts.clock.after(WAIT_MS, () => resolve(null)));
     });
   }
 
-  #begin(name: string, origin: Origin): Promise<ServedTopic | null> | null {
+  #begin(name: string): Promise<ServedTopic | null> | null {
     if (this.#running.size >= AUTO_CREATIONS_MAX) return null;
     const creation = this.#topics
-      .create(name, { origin, partitions: this.#topics.defaultPartitions })
+      .create(name, { partitions: this.#topics.defaultPartitions })
       .then(
         ({ topic }) => topic,
         (error: unknown) => {

@@ -7,7 +7,7 @@ import { AutoCreation, type AutoCreationParts } from './auto-creation.ts';
 import { Routing } from './routing.ts';
 import { TopicChanges, type TopicChangesParts } from './topic-changes.ts';
 import { CommittedTopics, type TopicsParts } from './topics.ts';
-import type { CreatedTopic, NewTopic, Origin, ServedTopic, Topics, Validation } from './types.ts';
+import type { CreatedTopic, NewTopic, ServedTopic, Topics, Validation } from './types.ts';
 import { Usage, watchedOf } from './usage.ts';
 
 export type ServedTopicsParts = TopicsParts &
@@ -67,8 +67,8 @@ export class ServedTopics extends CommittedTopics implements Topics {
     return this.#announced(this.#changes.delete(name));
   }
 
-  autoCreate(name: string, origin: Origin): Promise<ServedTopic | null> {
-    return this.#autoCreation.create(name, origin);
+  autoCreate(name: string): Promise<ServedTopic | null> {
+    return this.#autoCreation.create(name);
   }
 
   route(parent: ServedTopic, key: string): Promise<ServedTopic> {

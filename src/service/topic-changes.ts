@@ -103,6 +103,10 @@ function requireOwnBudget(name: string, changes: SettingChanges, isDefault: bool
     throw settingRefusal(name, 'budget.topic', `its name does not begin with "${parent}."`);
 }
 
+/** Collected lines and audit entries carry their own times. Without producers' times, a lookup by time need not read the partition. */
+const isForLines = (settings: SettingChanges): boolean =>
+  'otlp.format' in settings || (settings['managed.by'] ?? 'user') !== 'user';
+
 export class TopicChanges {
   readonly #parts: TopicChangesParts;
 
@@ -112,7 +116,7 @@ export class TopicChanges {
 
   async create(name: string, options: NewTopic): Promise<CreatedTopic> {
     const { log, topics, waiters, appends, newTopicId } = this.#parts;
-    const { partitions = 1, origin, validateOnly } = options;
+    const { partitions = 1, validateOnly } = options;
     requireTopicName(name);
     requirePartitions(partitions);
     const settings = withChanges(
@@ -129,7 +133,7 @@ export class TopicChanges {
         const reserved = reservedNameProblem(name);
         if (reserved !== null) throw new LoggerError('invalid-request', reserved);
         const numbers = log.tables.freeNumbers(partitions);
-        const createTime = origin === 'kafka';
+        const createTime = !isForLines(settings);
         const create = numbers && { name, id, numbers, settings: Object.entries(settings), createTime };
         if (create === null) await this.#awaitNumbers(partitions);
         else if (!validateOnly) await appends.command({ create });

@@ -36,6 +36,8 @@ export interface OfferedBatch {
   readonly isTombstones?: true | undefined;
   /** Of its records. A compressed batch needs it for a topic with `timestampLimits`. */
   readonly createTimes?: TimeRange | undefined;
+  /** Its producer has chosen to set times, so a topic that would discard them refuses it. Kafka's clients always set times. */
+  readonly needsCreateTime?: boolean;
 }
 
 /** A batch with the number and the settings of its partition. */
@@ -126,9 +128,6 @@ export interface ServedTopic {
   since(sinceMs: number): ServedTopic;
 }
 
-/** The front door of a request. Topics that are created through Kafka's default to CreateTime. */
-export type Origin = 'http' | 'kafka';
-
 export interface Validation {
   /** Checks everything, and changes nothing. */
   readonly validateOnly?: boolean;
@@ -145,8 +144,6 @@ export interface NewTopic extends Validation, ByPattern {
   /** 1 by default. */
   readonly partitions?: number;
   readonly settings?: SettingChanges;
-  /** 'http' by default. */
-  readonly origin?: Origin;
 }
 
 export interface CreatedTopic {
@@ -334,7 +331,7 @@ export interface Topics {
    * For a client that has the produce role and misses a topic. Resolves with the topic, or with null if it is not there within a second.
    * Rejects with unknown-topic if automatic creation is off, which also warns the operator; otherwise as `create`.
    */
-  autoCreate(name: string, origin: Origin): Promise<ServedTopic | null>;
+  autoCreate(name: string): Promise<ServedTopic | null>;
   /**
    * Resolves with the topic `PARENT.KEY`, which is created if the parent has a budget; with the parent if there can be no such topic.
    * Rejects as `append`.

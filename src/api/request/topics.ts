@@ -66,7 +66,7 @@ export async function topicToWrite(name: string | undefined, service: LoggerServ
   // A creation needs no confirmation, which would let later appends of a connection overtake this one.
   if (!service.topics.autoCreates) await confirmLeadership(service);
   if (!TOPIC_NAME.test(name as string)) return service.topics.named(name as string);
-  const topic = await service.topics.autoCreate(name as string, 'http');
+  const topic = await service.topics.autoCreate(name as string);
   if (topic === null) throw new LoggerError('not-ready', `the topic ${name} is being created`);
   return topic;
 }

@@ -2,7 +2,7 @@
 
 import type { Socket } from 'node:net';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
-import { judgeOffered, keyedRecordsOf } from '../../batch/index.ts';
+import { hasCreateTime, judgeOffered, keyedRecordsOf } from '../../batch/index.ts';
 import {
   APPEND_RESULT,
   type AppendResult,
@@ -173,7 +173,7 @@ async function prepare(
   if (type === BATCH_TYPE) {
     const batch = await batchOfBody(body, recordLimits);
     sample.records = batch.count;
-    return { ...batch, producer: stampAfter(batch.producer, headers) };
+    return { ...batch, producer: stampAfter(batch.producer, headers), needsCreateTime: hasCreateTime(body) };
   }
   const producer = stampAfter(stampOf(headers), headers);
   const { bytes, count } = await (type === NDJSON || type === JSON_TYPE
@@ -184,7 +184,7 @@ async function prepare(
   requireSequences(producer, count);
   // Very short records take more room in a batch than in JSON. A body within the limit always fits an empty queue.
   if (count > 1) ticket.resize(Math.min(bytes.length, limits.bodyBytes));
-  return { bytes, count, producer };
+  return { bytes, count, producer, needsCreateTime: hasCreateTime(bytes) };
 }
 
 /** The record batch that a client has encoded, as the TypeScript client does. Throws invalid-batch, body-too-large or record-too-large. */

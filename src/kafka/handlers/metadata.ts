@@ -201,7 +201,7 @@ const FINAL: readonly number[] = [KAFKA_ERRORS.UNKNOWN_TOPIC_OR_PARTITION, KAFKA
 
 async function autoCreate(missing: Found, context: KafkaContext): Promise<Found> {
   const name = missing.name as string;
-  const { errorCode } = await context.service.topics.autoCreate(name, 'kafka').then(
+  const { errorCode } = await context.service.topics.autoCreate(name).then(
     () => ({ errorCode: KAFKA_ERRORS.NONE }),
     (error) =>
       error instanceof LoggerError && error.code === 'not-leader'

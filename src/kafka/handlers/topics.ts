@@ -160,7 +160,6 @@ async function create(
       assignments.length ||
       (numPartitions === DEFAULT ? context.service.topics.defaultPartitions : numPartitions),
     settings: Object.fromEntries(configs.map((config) => [config.name, config.value ?? ''])),
-    origin: 'kafka',
     validateOnly,
   });
   if (!isNew) return existing(name);

@@ -43,7 +43,7 @@ export interface TopicSettings {
   /** Compaction begins when this share of a partition is new. */
   readonly minDirtyRatio: number;
   readonly timestampType: TimestampType;
-  /** What `timestampType` is while it is not set: CreateTime for a topic that was created through Kafka's protocol. */
+  /** What `timestampType` is while it is not set: the command that creates a topic decides it. */
   readonly defaultTimestampType: TimestampType;
   /** Whether `timestampType` is or ever was CreateTime. If not, the times of the records never fall. */
   readonly hasHadCreateTime: boolean;

@@ -23,7 +23,7 @@ async function creating(autoCreateTopics: boolean) {
 
 test('many wishes for a topic create it once, with the timestamps of their protocol', async () => {
   const { kafka, auto } = await creating(true);
-  const topics = await Promise.all([auto.create('web', 'kafka'), auto.create('web', 'kafka')]);
+  const topics = await Promise.all([auto.create('web'), auto.create('web')]);
   assert.deepEqual(
     topics.map((topic) => topic === kafka.service.topics.named('web')),
     [true, true],
@@ -34,7 +34,7 @@ test('many wishes for a topic create it once, with the timestamps of their proto
 test('while nothing is committed, creations are bounded in number and their clients wait only briefly', async () => {
   const { kafka, auto, timers } = await creating(true);
   kafka.commits = false;
-  const wishes = Array.from({ length: 2 * AUTO_CREATIONS_MAX }, (_, at) => auto.create(`t${at}`, 'http'));
+  const wishes = Array.from({ length: 2 * AUTO_CREATIONS_MAX }, (_, at) => auto.create(`t${at}`));
   for (const run of timers) run();
   assert.deepEqual(new Set(await Promise.all(wishes)), new Set([null]));
   assert.equal(kafka.log.tables.atEnd.list().length, AUTO_CREATIONS_MAX);
@@ -45,7 +45,7 @@ test('when it is off, a missing topic is named once a minute, with the remedy', 
   const { kafka, auto, warnings } = await creating(false);
   for (const laterMs of [0, 1000, 60_000]) {
     kafka.nowMs += laterMs;
-    await assert.rejects(auto.create('web', 'kafka'), { code: 'unknown-topic' });
+    await assert.rejects(auto.create('web'), { code: 'unknown-topic' });
   }
   assert.equal(warnings.length, 2);
   assert.match(warnings[0] as string, /topic web.*dlog topics create web.*DLOG_AUTO_CREATE_TOPICS/);
@@ -53,12 +53,12 @@ test('when it is off, a missing topic is named once a minute, with the remedy', 
 
 test('many missing names do not flood the log', async () => {
   const { auto, warnings } = await creating(false);
-  for (let at = 0; at < 100; at += 1) await assert.rejects(auto.create(`t${at}`, 'kafka'));
+  for (let at = 0; at < 100; at += 1) await assert.rejects(auto.create(`t${at}`));
   assert.equal(warnings.length, WARNINGS_PER_PERIOD);
 });
 
 test('a name that no topic can have is refused without a warning', async () => {
   const { auto, warnings } = await creating(false);
-  await assert.rejects(auto.create('a\nb', 'kafka'), { code: 'invalid-request' });
+  await assert.rejects(auto.create('a\nb'), { code: 'invalid-request' });
   assert.deepEqual(warnings, []);
 });

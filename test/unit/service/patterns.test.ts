@@ -32,15 +32,18 @@ test("users' topics keep their settings and stay, whatever their names and setti
   for (const [name, settings] of Object.entries(own)) await topics.create(name, { settings });
   await declare([...CHART, 'pods.declared', 'pods-new']);
   await topics.create('pods.alike', { settings: SHARING });
-  await topics.create('pods.later');
+  await topics.create('pods.later', { settings: { 'otlp.format': 'json' } });
   await topics.configure('pods.later', SHARING);
-  await topics.create('pods.stepwise', { settings: { 'budget.topic': 'pods' } });
-  await topics.configure('pods.stepwise', { 'otlp.format': 'line' });
+  await topics.create('pods.stepwise', { settings: { 'otlp.format': 'line' } });
+  await topics.configure('pods.stepwise', { 'budget.topic': 'pods' });
+  // Its type of timestamps already shows that no pattern has created it.
+  await topics.create('pods.timed');
+  await topics.configure('pods.timed', SHARING);
   const before = names();
   await route('shop');
   assert.deepEqual([await keep(), await keep(UNUSED_MS)], [[], []]);
   assert.deepEqual(names(), before);
-  for (const [name, settings] of Object.entries({ ...own, 'pods-new': {} }))
+  for (const [name, settings] of Object.entries({ ...own, 'pods-new': {}, 'pods.timed': SHARING }))
     assert.deepEqual(given(name), settings);
   for (const name of ['pods.alike', 'pods.later', 'pods.stepwise'])
     assert.deepEqual(given(name), { ...SHARING, 'managed.by': 'user' });

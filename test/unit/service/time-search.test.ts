@@ -11,9 +11,9 @@ import { TestLogger } from '../../support/test-logger.ts';
 const timed = (...times: number[]) =>
   times.map((createTimeMs) => ({ value: Buffer.from('x'), createTimeMs }));
 
-async function topicFrom(origin: 'kafka' | 'http') {
+async function newTopic(settings = {}) {
   const kafka = await TestLogger.open({ appendTimeoutMs: 1000 });
-  await kafka.service.topics.create('events', { origin });
+  await kafka.service.topics.create('events', { settings });
   const log = kafka.service.topics.named('events').partition(0);
   const times = async () => {
     const { batches } = await log.read(0, { maxRecords: 100, maxBytes: 10_000 });
@@ -22,8 +22,8 @@ async function topicFrom(origin: 'kafka' | 'http') {
   return { kafka, log, times };
 }
 
-test("a topic of Kafka's clients keeps their times beside the log's, also 0, none and distant ones", async () => {
-  const { kafka, log, times } = await topicFrom('kafka');
+test("a new topic keeps its producers' times beside the log's, also 0, none and distant ones", async () => {
+  const { kafka, log, times } = await newTopic();
   await appendTo(log, timed(0, 4_000_000_000_000, 5), null);
   await appendTo(log, timed(NO_TIME), null);
   const expected = [0, 4_000_000_000_000, 5, NO_TIME].map((time) => [time, kafka.nowMs]);
@@ -32,7 +32,7 @@ test("a topic of Kafka's clients keeps their times beside the log's, also 0, non
 });
 
 test('a compressed batch keeps its times', async () => {
-  const { kafka, log, times } = await topicFrom('kafka');
+  const { kafka, log, times } = await newTopic();
   const bytes = gzipped(encodeBatch(timed(70, 30), { timestampMs: 70, producer: null }));
   await log.appendBatch({ bytes, count: 2, producer: null });
   assert.deepEqual(
@@ -43,7 +43,7 @@ test('a compressed batch keeps its times', async () => {
 });
 
 test('each record keeps the type of time that its topic had when it was stored', async () => {
-  const { kafka, log, times } = await topicFrom('http');
+  const { kafka, log, times } = await newTopic({ 'otlp.format': 'json' });
   await appendTo(log, timed(1), null);
   for (const type of ['CreateTime', null]) {
     await kafka.service.topics.configure('events', { 'message.timestamp.type': type });
@@ -58,7 +58,7 @@ test('each record keeps the type of time that its topic had when it was stored',
 });
 
 test('a repeated batch with times is stored once', async () => {
-  const { kafka, log } = await topicFrom('kafka');
+  const { kafka, log } = await newTopic();
   const stamp = { id: 7n, epoch: 0, sequence: 0 };
   await appendTo(log, timed(5, 6), stamp);
   kafka.nowMs += 1000;
@@ -67,7 +67,7 @@ test('a repeated batch with times is stored once', async () => {
 });
 
 test('a search agrees with a look at every record, while records come and go', async () => {
-  const { log } = await topicFrom('kafka');
+  const { log } = await newTopic();
   const random = new Random(1);
   const times: number[] = [];
   let first = 0;
@@ -93,7 +93,7 @@ test('a search agrees with a look at every record, while records come and go', a
 });
 
 test('a search of a long partition is refused for now, and the next one goes on where it ended', async () => {
-  const { log } = await topicFrom('kafka');
+  const { log } = await newTopic();
   for (let time = 0; time < 6; time += 1) await appendTo(log, timed(time), null);
   const search = new TimeSearch(log, { readBytes: 1, blocks: 100, searchBytes: 250 });
   await assert.rejects(search.latest(), { code: 'not-ready' });

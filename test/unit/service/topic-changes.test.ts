@@ -148,9 +148,9 @@ test('settings are changed one by one, taken back or replaced, also those of the
   }
 });
 
-test("replacing all settings keeps CreateTime in a topic of Kafka's clients", async () => {
+test('replacing all settings keeps CreateTime', async () => {
   const { service } = await open();
-  await service.topics.create('orders', { origin: 'kafka' });
+  await service.topics.create('orders');
   await service.topics.configure('orders', { 'retention.ms': '5' }, { replace: true });
   assert.equal(service.topics.named('orders').settings.timestampType, 'CreateTime');
 });
@@ -159,7 +159,6 @@ test('a snapshot has the partitions and all settings', async () => {
   const { service, log } = await open();
   await service.topics.create('orders', {
     partitions: 2,
-    origin: 'kafka',
     settings: { 'retention.ms': '5' },
   });
   await service.topics.addPartitions('orders', 3);
@@ -177,7 +176,7 @@ test('a validation changes nothing, and refuses what the change would', async ()
   await service.topics.create('orders');
   await fill({ service, log }, 4);
   const [end, validateOnly] = [log.end, true];
-  const planned = await service.topics.create('new', { partitions: 4, origin: 'kafka', validateOnly });
+  const planned = await service.topics.create('new', { partitions: 4, validateOnly });
   assert.deepEqual(
     [planned.isNew, planned.partitions, planned.settings.timestampType],
     [true, 4, 'CreateTime'],
