@@ -13,7 +13,7 @@ import { permissionsOf, requireGroup, requireGroupDeletion, undecidedOf } from '
 import { refuseBody } from '../request/body.ts';
 import { fieldOf, readQuery, wholeNumber } from '../request/parameters.ts';
 import { eachTopic, inPath, named } from '../request/rule.ts';
-import { TOPIC_NAME_PARAMETER } from '../request/topics.ts';
+import { indexIn, TOPIC_NAME_PARAMETER } from '../request/topics.ts';
 import { commandOf } from './operate.ts';
 
 const OFFSET_ROUTE = '/api/v1/groups/:group/offsets/:topic';
@@ -72,7 +72,9 @@ export function groupRoutes(app: FastifyInstance, context: ApiContext): void {
     if (typeof offset !== 'number' || !Number.isSafeInteger(offset) || offset < 0)
       throw new LoggerError('invalid-offset', 'the body is not an object with an offset from 0');
     await requireGroup(request, request.params.group, topicsOf);
-    await service.groups.commit(group, topic, offset, partitionIn(request));
+    const served = service.topics.find({ name: topic });
+    const partition = served ? indexIn(served, partitionIn(request)) : partitionIn(request);
+    await service.groups.commit(group, topic, offset, partition);
     return reply.code(204).send();
   });
   app.delete<OffsetPath>(OFFSET_ROUTE, { config: { operation: DELETE_OFFSET } }, async (request, reply) => {
@@ -166,7 +168,7 @@ const PUT_OFFSET: Operation = {
   tags: ['log'],
   rule: { roles: GROUP_ROLES, topics: inPath },
   mayRedirect: true,
-  parameters: offsetParameters('By default 0'),
+  parameters: offsetParameters('Required if the topic has several'),
   requestBody: { required: true, content: { [JSON_TYPE]: { schema: GROUP_OFFSET } } },
   responses: { '204': { description: 'It is committed' } },
   errors: [
@@ -174,6 +176,7 @@ const PUT_OFFSET: Operation = {
     'offset-out-of-range',
     'unknown-topic',
     'unknown-partition',
+    'partition-required',
     'group-in-use',
     'too-many-groups',
     'body-too-large',

@@ -238,8 +238,8 @@ test('offsets and lag are by partition, and summed for the topic', async (t) => 
       Array.from(values, (value) => ({ value: Buffer.from(value) })),
     );
   await set(api, 3, 'billing/offsets/orders?partition=1');
-  await set(api, 0, 'billing/offsets/orders');
-  assertProblem(await set(api, 3, 'billing/offsets/orders'), 'offset-out-of-range');
+  await set(api, 0, 'billing/offsets/orders?partition=0');
+  assertProblem(await set(api, 3, 'billing/offsets/orders?partition=0'), 'offset-out-of-range');
   assertProblem(await set(api, 0, 'billing/offsets/orders?partition=3'), 'unknown-partition');
   assertProblem(await set(api, 0, 'billing/offsets/orders?partition=-1'), 'invalid-request');
   const partitions = [

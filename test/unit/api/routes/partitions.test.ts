@@ -40,6 +40,7 @@ const REQUESTS = [
   ['GET', 'topics/users/offsets?createTime=0'],
   ['GET', 'topics/users/search/context?offset=0'],
   ['GET', 'search/context?topic=users&offset=0'],
+  ['PUT', 'groups/billing/offsets/users?', '{"offset":1}'],
   ['DELETE', 'topics/users/records?below=1'],
 ];
 
@@ -113,6 +114,7 @@ test('the client names partition 0 only if its caller does', async (t) => {
   await assert.rejects(records.next(), REQUIRED);
   await assert.rejects(client.offsetAt(0), REQUIRED);
   await assert.rejects(client.deleteRecords('users', 1), REQUIRED);
+  await assert.rejects(client.setGroupOffset('billing', 'users', 1), REQUIRED);
   await assert.rejects(unnamed.send(keyed), { ...REQUIRED, outcome: 'refused' });
   assert.equal((await unnamed.resume()).lastOffset, 1);
   await unnamed.send('no key');
