@@ -14,6 +14,8 @@ x-logger: &logger
 x-settings: &settings
   DLOG_CONSUL_URLS: http://consul:8500
   DLOG_AUTO_CREATE_TOPICS: "true"
+  # Without tokens, a logger refuses other names, which a web site could point at this machine.
+  DLOG_API_HOST_NAMES: logger-0,logger-1,logger-2,network,host.docker.internal
   DLOG_PEERS: logger-0=127.0.0.1:9190,logger-1=127.0.0.1:9191,logger-2=127.0.0.1:9192
 
 services:

@@ -63,11 +63,15 @@ export const loggerSettings = {
     './data',
     'Directory that holds the log and its state. The logger locks it, so that no second process can use it',
   ),
-  apiHost: listenHost('DLOG_API_HOST', 'Address on which the HTTP API listens'),
+  apiHost: listenHost(
+    'DLOG_API_HOST',
+    'Address on which the HTTP API listens, or :: for all',
+    'all addresses are used if the API needs tokens or DLOG_POD_IP is set, and otherwise only the loopback address. The image sets ::',
+  ),
   apiPort: whole('DLOG_API_PORT', 8080, [1, 65535], 'Port of the HTTP API'),
   apiHostNames: list(
     'DLOG_API_HOST_NAMES',
-    'Additional host names, such as host.docker.internal, that requests may use when the API listens on a loopback address',
+    'Additional host names, such as host.docker.internal, that requests may use. Names are checked if the API listens on a loopback address, or if it has neither tokens nor TLS and DLOG_POD_IP is not set',
     /^[\w-]{1,63}(\.[\w-]{1,63})*\.?$/,
     'host names without a port',
   ),
@@ -159,7 +163,7 @@ export const loggerSettings = {
   ),
   kafkaAdvertised: advertised(
     'DLOG_KAFKA_ADVERTISED',
-    'Address that is advertised to Kafka clients. If empty, it is the host of DLOG_PEER_ADDRESS with DLOG_KAFKA_PORT',
+    'Address that is advertised to Kafka clients. If empty, it is the host of DLOG_PEER_ADDRESS with DLOG_KAFKA_PORT. If that setting is empty too and replication listens on a loopback address, the address of the API is used',
   ),
   kafkaOutsidePort: whole(
     'DLOG_KAFKA_OUTSIDE_PORT',
@@ -173,7 +177,8 @@ export const loggerSettings = {
   ),
   peerHost: listenHost(
     'DLOG_PEER_HOST',
-    'Address on which the logger accepts replication connections from other loggers',
+    'Address on which the logger accepts replication connections from other loggers, or :: for all',
+    'all addresses are used if these connections use TLS or DLOG_POD_IP is set, and otherwise only the loopback address. The image sets ::',
   ),
   peerPort: whole('DLOG_PEER_PORT', 9090, [1, 65535], 'Port for replication connections'),
   beatPort: whole(

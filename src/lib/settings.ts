@@ -89,14 +89,11 @@ export const file = (variable: string, about: string): Setting<string> =>
   text(variable, '', about, /^[\s\S]*$/, 'a file or nothing');
 
 /** Without an address Node listens on all, of IPv6 and IPv4. */
-export const listenHost = (variable: string, about: string): Setting<string> =>
-  text(
-    variable,
-    '',
-    `${about}. If empty, all IPv6 and IPv4 addresses are used`,
-    /^\S*$/,
-    'an address, or nothing',
-  );
+export const listenHost = (
+  variable: string,
+  about: string,
+  ifEmpty = 'all IPv6 and IPv4 addresses are used',
+): Setting<string> => text(variable, '', `${about}. If empty, ${ifEmpty}`, /^\S*$/, 'an address, or nothing');
 
 /** Texts that match `pattern`, separated by commas. */
 export const list = (

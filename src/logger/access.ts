@@ -20,7 +20,8 @@ import type { LoggerContext } from './cluster.ts';
 import type { Check } from './health/checks.ts';
 import { kubernetesHooks } from './metrics/metrics.ts';
 
-const needsTokens = (config: LoggerConfig): boolean => config.apiTokensDir !== '' || config.kubernetesAccess;
+export const needsTokens = (config: LoggerConfig): boolean =>
+  config.apiTokensDir !== '' || config.kubernetesAccess;
 
 /** Null if no tokens are required. */
 export async function accessOf(
@@ -134,7 +135,7 @@ export function openingsOf(config: LoggerConfig, topics: readonly string[]): Ope
       'see the names and sizes of topics',
     ],
     [
-      config.peerTlsCertFile === '',
+      config.peerTlsCertFile === '' && !isLoopback(config.peerHost),
       'replication',
       anyone(config.peerPort),
       'act as a logger and copy all logs',

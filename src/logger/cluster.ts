@@ -15,7 +15,7 @@ import {
   reportLeadership,
   reportMembers,
 } from '../leadership/index.ts';
-import { type KafkaAddresses, reachableHost } from '../lib/addresses.ts';
+import { isLoopback, type KafkaAddresses, reachableHost } from '../lib/addresses.ts';
 import { realClock } from '../lib/clock.ts';
 import { asSettingError, EXIT_SOFTWARE } from '../lib/program.ts';
 import type { StartGrace } from '../lib/start-grace.ts';
@@ -72,10 +72,14 @@ interface Joining extends Pick<Cluster, 'election' | 'transport' | 'reports' | '
 export function contextOf(given: Omit<LoggerContext, 'self' | 'apiUrl' | 'kafka'>): LoggerContext {
   const { config, opened, material } = given;
   const scheme = material.apiTls === null ? 'http' : 'https';
-  const apiUrl =
-    config.apiUrl ?? `${scheme}://${reachableHost(config.apiHost, config.podIp)}:${config.apiPort}`;
+  const api = `${reachableHost(config.apiHost, config.podIp)}:${config.apiPort}`;
+  const apiUrl = config.apiUrl ?? `${scheme}://${api}`;
   const peer = config.peerAddress ?? `${reachableHost(config.peerHost, config.podIp)}:${config.peerPort}`;
-  const kafka = kafkaAddressesOf(config, peer);
+  // With tokens and without TLS between loggers, other machines reach only the ports for clients.
+  const kafka = kafkaAddressesOf(
+    config,
+    config.peerAddress === null && isLoopback(config.peerHost) ? api : peer,
+  );
   return { ...given, apiUrl, kafka, self: { id: config.id, uid: opened.log.uid, peer } };
 }
 

@@ -42,6 +42,7 @@ import { budgetsCheck, keptCheck } from './health/checks.ts';
 import { nodesCheck, remoteNodesCheck } from './health/nodes.ts';
 import { HealthWatch } from './health/watch.ts';
 import { kafkaProblems, kafkaWarnings, serveKafka } from './kafka.ts';
+import { checksHostNames, withListenHosts } from './listeners.ts';
 import { materialOf } from './material.ts';
 import { budgetMetrics, cleaningMetrics } from './metrics/cleaning.ts';
 import { createGauges, fileSystemOf } from './metrics/gauges.ts';
@@ -61,7 +62,7 @@ export async function startLogger(
   environment: NodeJS.ProcessEnv,
   thread?: HeartbeatThread,
 ): Promise<Running> {
-  const { config, warnings } = adjustLimits(readConfig(loggerSettings, environment));
+  const { config, warnings } = adjustLimits(withListenHosts(readConfig(loggerSettings, environment)));
   const problems = kafkaProblems(config);
   if (problems.length > 0) throw new ConfigError(problems);
   warnings.push(...kafkaWarnings(config));
@@ -459,7 +460,7 @@ function apiOf(
       ),
     tls: material.apiTls,
     leaderTrust: material.leaderTrust,
-    hosts: knownHosts(config.apiHost, apiUrl, config.apiHostNames),
+    hosts: checksHostNames(config) ? knownHosts(apiUrl, config.apiHostNames) : null,
     isDeclared: (topic) => isDeclared(config, topic),
     limits: {
       bodyBytes: config.bodyLimitBytes,

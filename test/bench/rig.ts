@@ -29,10 +29,10 @@ export interface RigOptions {
 /** Node options for each logger, such as `--cpu-prof --cpu-prof-dir=profiles` to profile it. */
 const NODE_ARGUMENTS = (process.env.BENCH_NODE_ARGUMENTS ?? '').split(' ').filter((text) => text !== '');
 
-/** The variables that a checkout's image sets, such as limits of V8. Those of this process take precedence. */
+/** The variables that a checkout's image sets for Node, such as limits of V8. Those of this process take precedence. */
 export function imageEnvironment(checkout: string): Record<string, string> {
   const dockerfile = readFileSync(join(checkout, 'Dockerfile'), 'utf8');
-  const settings = dockerfile.match(/(?<=^ENV .*)\b[A-Z_]+=\S+/gm) ?? [];
+  const settings = dockerfile.match(/(?<=^ENV .*)\b(?!DLOG_)[A-Z_]+=\S+/gm) ?? [];
   const environment = Object.fromEntries(
     settings.map((setting) => {
       const [name = '', ...value] = setting.split('=');

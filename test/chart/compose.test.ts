@@ -7,6 +7,8 @@ import { Ajv } from 'ajv';
 import { parse } from 'yaml';
 import { composeSchema } from '../../scripts/tools/index.ts';
 import { loggerSettings, producerSettings, readConfig } from '../../src/config.ts';
+import { checksHostNames, withListenHosts } from '../../src/logger/listeners.ts';
+import { dockerfile } from '../support/dockerfile.ts';
 import { chartDirectory } from '../support/tools.ts';
 
 interface Service {
@@ -14,6 +16,7 @@ interface Service {
   readonly command?: string;
   readonly ports?: readonly string[];
   readonly network_mode?: string;
+  readonly networks?: { readonly default: { readonly aliases: readonly string[] } };
   readonly environment?: Readonly<Record<string, string | number>>;
 }
 
@@ -59,6 +62,19 @@ describe('compose.yaml', () => {
       assert.equal(apiUrl, `http://127.0.0.1:${apiPort}`);
       assert.equal(kafkaAdvertised, `127.0.0.1:${kafkaPort}`);
       assert.ok(published?.includes(apiPort) && published.includes(kafkaPort));
+    }
+  });
+
+  it('lets published ports reach the loggers, under their own names and not under that of a web site', () => {
+    const ofImage = Object.fromEntries(
+      Array.from(dockerfile.matchAll(/\b(DLOG_\w+)=(\S+)/g), ([, name, value]) => [name, value]),
+    );
+    const aliases = compose.services.network?.networks?.default.aliases ?? assert.fail();
+    for (const [, service] of loggers) {
+      const config = withListenHosts(readConfig(loggerSettings, { ...ofImage, ...environmentOf(service) }));
+      assert.deepEqual([config.apiHost, config.peerHost, checksHostNames(config)], ['', '', true]);
+      for (const alias of aliases)
+        assert.ok(config.apiHostNames.includes(alias.replace(/\.localhost$/, '')), alias);
     }
   });
 

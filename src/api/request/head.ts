@@ -2,14 +2,13 @@
 import type { IncomingMessage } from 'node:http';
 import { isIP } from 'node:net';
 import { LoggerError } from '../../errors.ts';
-import { isLoopback } from '../../lib/addresses.ts';
 
-/** Host names under which a listener on a loopback address accepts requests; null accepts any name. */
+/** Host names that requests may use besides addresses and localhost; null accepts any name. */
 export type KnownHosts = readonly string[] | null;
 
-/** The known hosts of a listener on `listenHost` whose API has the base URL `url`, and the further `names`. */
-export function knownHosts(listenHost: string, url: string, names: readonly string[] = []): KnownHosts {
-  return isLoopback(listenHost) ? [nameOf(url), ...names.map((name) => name.toLowerCase())] : null;
+/** The known hosts of an API that has the base URL `url`, and the further `names`. */
+export function knownHosts(url: string, names: readonly string[] = []): KnownHosts {
+  return [nameOf(url), ...names.map((name) => name.toLowerCase())];
 }
 
 /** The error for a request whose head is malformed, ambiguous or from a page of another site; null if it is fine. */
@@ -86,12 +85,12 @@ export function isFromOwnPage({ headers }: IncomingMessage): boolean {
 const isSameOrigin = (origin: string | undefined, host: string | undefined): boolean =>
   origin === undefined || (URL.canParse(origin) && new URL(origin).host === host);
 
-/** The usual hosts of a listener on a loopback address. Parsing them as URLs would take 3 % of the time of an append. */
-const LOOPBACK_HOST = /^(?:127\.0\.0\.1|localhost):[1-5]?\d{1,4}$/;
+/** The usual hosts. Parsing them as URLs would take 3 % of the time of an append. */
+const USUAL_HOST = /^(?:\d{1,3}(?:\.\d{1,3}){3}|localhost):[1-5]?\d{1,4}$/;
 
 /** An address needs no name lookup, so DNS rebinding cannot use it. */
 function isKnown(host: string, hosts: readonly string[]): boolean {
-  if (LOOPBACK_HOST.test(host)) return true;
+  if (USUAL_HOST.test(host)) return true;
   if (!URL.canParse(`http://${host}`)) return false;
   const name = nameOf(`http://${host}`);
   return isIP(name) !== 0 || name === 'localhost' || name.endsWith('.localhost') || hosts.includes(name);

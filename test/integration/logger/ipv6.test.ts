@@ -35,7 +35,7 @@ test('three loggers on ::1 replicate, and one takes over', { skip }, async (t) =
   }
 });
 
-test('without a listen address a logger listens on all IPv6 and IPv4 addresses', { skip }, async (t) => {
+test('in a pod, a logger listens on all IPv6 and IPv4 addresses', { skip }, async (t) => {
   const consul = await testConsul(t);
   const environment = { DLOG_API_HOST: '', DLOG_PEER_HOST: '', DLOG_POD_IP: 'fd00::7' };
   const { all } = await Loggers.start(t, { consulUrls: consul.urls, count: 1, environment });

@@ -23,6 +23,10 @@ test('each protection closes its own opening', () => {
 
 test("nothing is called open without pods' lines, or on a loopback address", () => {
   assert.deepEqual([open({}, ['log']), open({ DLOG_API_HOST: '127.0.0.1' })], [[], []]);
+  assert.deepEqual(open({ DLOG_API_TOKENS_DIR: 'tokens', DLOG_PEER_HOST: '127.0.0.1' }), [
+    'metrics',
+    'consul',
+  ]);
 });
 
 test('a topic named like those of remote clusters holds pod logs only if there are remote clusters', () => {

@@ -221,6 +221,7 @@ test('a listener on a loopback address rejects other host names for every call',
   const unknown = [
     'rebound.test',
     'rebound.test:8081',
+    '10.0.0.1.rebound.test:8081',
     'localhost.rebound.test',
     'localhost:1@rebound.test',
     'a b',
@@ -235,16 +236,12 @@ test('a listener on a loopback address rejects other host names for every call',
   await until('it is answered', () => old.text.startsWith('HTTP/1.1 200'));
 });
 
-test('the accepted host names depend on the listen address', () => {
-  assert.equal(knownHosts('0.0.0.0', 'http://10.0.0.1:8080'), null);
-  assert.equal(knownHosts('::', 'http://10.0.0.1:8080'), null);
-  assert.equal(knownHosts('10.0.0.1', 'http://10.0.0.1:8080'), null);
-  for (const host of ['127.0.0.1', '127.1.2.3', '::1', 'localhost'])
-    assert.deepEqual(knownHosts(host, 'https://Logger-0.example.com:8080'), ['logger-0.example.com']);
+test("the name in the API's URL is accepted", () => {
+  assert.deepEqual(knownHosts('https://Logger-0.example.com:8080'), ['logger-0.example.com']);
 });
 
 test('further host names are accepted, and the refusal of others names the setting', async (t) => {
-  const hosts = knownHosts('127.0.0.1', 'http://127.0.0.1:8080', ['Host.Docker.Internal']);
+  const hosts = knownHosts('http://127.0.0.1:8080', ['Host.Docker.Internal']);
   assert.ok(hosts);
   const api = await startApi(t, { hosts });
   const asked = (host: string) => send(`${api.url}/metrics`, { headers: { host } });
