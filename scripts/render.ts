@@ -50,12 +50,20 @@ export async function renderBase(): Promise<Map<string, string>> {
   return files.set('kustomization.yaml', `${kustomization.join('\n')}\n`);
 }
 
-/** Removes the labels that mark an object as managed by Helm, and makes a hook an ordinary object. */
+/** kubectl applies a hook as an ordinary object. Argo CD runs it first, so the Job can stop the upgrade of an open install. */
+const argoHook = (weight: string): string => `    argocd.argoproj.io/hook: PreSync
+    argocd.argoproj.io/sync-wave: ${weight}
+    argocd.argoproj.io/hook-delete-policy: BeforeHookCreation,HookSucceeded
+`;
+
+/** Removes the labels and annotations that mark an object as managed by Helm. */
 const withoutHelm = (document: string): string =>
   document
     .replace(/^# Source: .*\n/, '')
     .replace(/^ +(helm\.sh\/chart|app\.kubernetes\.io\/managed-by): .*\n/gm, '')
-    .replace(/^ {2}annotations:\n( +helm\.sh\/hook.*\n)+/m, '')
+    .replace(/^ +helm\.sh\/hook: .*\n.*hook-weight: (.*)\n.*hook-delete-policy: .*\n/m, (_, weight) =>
+      argoHook(weight),
+    )
     .replace(/\n*$/, '\n');
 
 export async function readBase(): Promise<Map<string, string>> {

@@ -47,12 +47,23 @@ nothing runs, and its part may change.
 {{- end -}}
 {{- end -}}
 
-{{/* The settings with which pods cannot talk to pods without them, as JSON. `mark` shows in a pod's spec that it has the setting. */}}
+{{/*
+The settings that must not change in a rolling update, as JSON. `mark` shows in a pod's spec that it has the setting. Pods with and without
+TLS cannot talk to each other. An install with its own certificates passes that check, but may still be open: generated tokens would then
+lock its clients out unannounced.
+*/}}
 {{- define "distributed-logger.atOnce" -}}
 {{- $settings := list (dict "role" "logger" "name" "peers.tls" "mark" "/secrets/peer-tls" "isWanted" (not (empty .Values.peers.tls.secretName))) -}}
 {{- if .Values.consul.enabled -}}
 {{- $settings = append $settings (dict "role" "consul" "name" "consul.tls" "mark" "/secrets/tls" "isWanted" (not (empty .Values.consul.tls.secretName))) -}}
 {{- $settings = append $settings (dict "role" "consul" "name" "consul.gossip" "mark" "-encrypt=" "isWanted" (not (empty .Values.consul.gossip.keySecret.name))) -}}
+{{- end -}}
+{{- $generated := include "distributed-logger.generatedName" (list . "") -}}
+{{- if and .generatesTokens (hasPrefix $generated .Values.api.tokens.secretName) (not (hasPrefix $generated .Values.peers.tls.secretName)) -}}
+{{- $settings = append $settings (dict "role" "logger" "name" "api.tokens" "mark" "/secrets/api-tokens" "isWanted" true) -}}
+{{- end -}}
+{{- if and .Values.secrets.generate .Values.consul.enabled (hasPrefix $generated .Values.consul.acl.managementSecret.name) -}}
+{{- $settings = append $settings (dict "role" "consul" "name" "consul.acl" "mark" "initial_management" "isWanted" true) -}}
 {{- end -}}
 {{- toJson $settings -}}
 {{- end -}}
@@ -72,7 +83,7 @@ nothing runs, and its part may change.
 {{/* Takes (list $ "namespace, or a variable for it"). */}}
 {{- define "distributed-logger.closingAdvice" -}}
 {{- $fullname := include "distributed-logger.fullname" (first .) -}}
-this install runs without TLS between its pods, and a rolling update cannot turn that on. To close the install, run `kubectl --namespace {{ last . }} delete statefulset --cascade=foreground {{ $fullname }}{{ if (first .).Values.consul.enabled }} {{ $fullname }}-consul{{ end }}` and upgrade again. The records remain, appends pause until the new pods are ready, and clients then need a token unless you set api.open=true. To keep the install open, set secrets.generate=false. See docs/how-to/upgrade.md#close-an-open-install
+this install lacks TLS between its pods or tokens, and a rolling update cannot turn them on. To close the install, run `kubectl --namespace {{ last . }} delete statefulset --cascade=foreground {{ $fullname }}{{ if (first .).Values.consul.enabled }} {{ $fullname }}-consul{{ end }}` and upgrade again. The records remain, appends pause until the new pods are ready, and clients then need a token unless you set api.open=true. To keep the install open, set secrets.generate=false. See docs/how-to/upgrade.md#close-an-open-install
 {{- end -}}
 
 {{/*

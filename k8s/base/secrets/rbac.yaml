@@ -8,6 +8,10 @@ metadata:
     app.kubernetes.io/component: secrets
     app.kubernetes.io/part-of: distributed-logger
     app.kubernetes.io/version: "0.12.0"
+  annotations:
+    argocd.argoproj.io/hook: PreSync
+    argocd.argoproj.io/sync-wave: "-2"
+    argocd.argoproj.io/hook-delete-policy: BeforeHookCreation,HookSucceeded
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
@@ -19,6 +23,10 @@ metadata:
     app.kubernetes.io/component: secrets
     app.kubernetes.io/part-of: distributed-logger
     app.kubernetes.io/version: "0.12.0"
+  annotations:
+    argocd.argoproj.io/hook: PreSync
+    argocd.argoproj.io/sync-wave: "-2"
+    argocd.argoproj.io/hook-delete-policy: BeforeHookCreation,HookSucceeded
 rules:
   # Kubernetes cannot limit a creation to some names.
   - apiGroups: [""]
@@ -46,6 +54,10 @@ metadata:
     app.kubernetes.io/component: secrets
     app.kubernetes.io/part-of: distributed-logger
     app.kubernetes.io/version: "0.12.0"
+  annotations:
+    argocd.argoproj.io/hook: PreSync
+    argocd.argoproj.io/sync-wave: "-1"
+    argocd.argoproj.io/hook-delete-policy: BeforeHookCreation,HookSucceeded
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role

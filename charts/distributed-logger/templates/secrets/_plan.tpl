@@ -42,7 +42,7 @@ replaces $(POD_NAMESPACE) in the Job's arguments. */}}
 {{- include "distributed-logger.planToken" (list . "client" $values.api.tokens.clientSecret (list "produce" "read") (print "topics=" (include "distributed-logger.defaultTopic" .))) -}}
 {{- $lines := list -}}
 {{- /* A line of a token file names at most 100 topics. */ -}}
-{{- range include "distributed-logger.appTopics" . | fromJsonArray | chunk 100 }}{{ $lines = append $lines (print "topics=" (join "," .)) }}{{ end -}}
+{{- range (include "distributed-logger.appTopics" . | fromJson).names | chunk 100 }}{{ $lines = append $lines (print "topics=" (join "," .)) }}{{ end -}}
 {{- include "distributed-logger.planToken" (list . "app" dict (list "produce" "read") (join "\n" $lines)) -}}
 {{- if $values.api.kubernetesAccess -}}
 {{- include "distributed-logger.planToken" (list . "grafana-proxy" dict (list "proxy") "user-header=X-Grafana-User prefix=grafana:") -}}
@@ -72,28 +72,45 @@ replaces $(POD_NAMESPACE) in the Job's arguments. */}}
 {{- if $values.remoteClusters }}{{ include "distributed-logger.planToken" (list . "grafana-all-clusters" dict (list "read") $readable) }}{{ end -}}
 {{- end -}}
 
+{{/* The names and prefixes of the topics with collected lines or the audit, as JSON. They count even after the collector is turned off. */}}
+{{- define "distributed-logger.guardedTopics" -}}
+{{- $prefixes := list "pods.*" "remote-pods.*" (print .Values.collector.topic ".*") -}}
+{{- concat $prefixes (list "pods" "__audit") (include "distributed-logger.collectorTopics" . | fromJsonArray) | uniq | toJson -}}
+{{- end -}}
+
+{{/* "true" if a name or prefix has a topic in common with one of a list. Takes (list "name" <list>). */}}
+{{- define "distributed-logger.overlaps" -}}
+{{- $name := first . -}}
+{{- range last . -}}
+{{- $covers := and (hasSuffix "*" $name) (hasPrefix (trimSuffix "*" $name) .) -}}
+{{- $isCovered := and (hasSuffix "*" .) (hasPrefix (trimSuffix "*" .) $name) -}}
+{{- if or $covers $isCovered (eq . $name) }}true{{ end -}}
+{{- end -}}
+{{- end -}}
+
 {{/*
-The topics of the token for users' programs, as JSON: the default topic and the declared ones. logger.topics also sets the retention of
-collected lines and of the audit, which that token must not open. A token file has at most 64 KiB, and the Job's plan, which lists these
-twice, at most 128 KiB. So the list ends at 40,000 characters or 1,000 topics.
+The topics of the token for users' programs, as JSON: `names` has the default topic and the declared ones. logger.topics also sets the
+retention of collected lines and of the audit, which that token must not open. A token file has at most 64 KiB, and the Job's plan, which
+lists the names twice, at most 128 KiB. So the list ends at 40,000 characters or 1,000 topics, and `omitted` counts the rest.
 */}}
 {{- define "distributed-logger.appTopics" -}}
-{{- $guarded := concat (list "pods" "remote-pods" "__audit") (include "distributed-logger.collectorTopics" . | fromJsonArray) -}}
-{{- $names := list (include "distributed-logger.defaultTopic" .) -}}
+{{- $guarded := include "distributed-logger.guardedTopics" . | fromJsonArray -}}
+{{- $default := include "distributed-logger.defaultTopic" . -}}
+{{- $isFilled := eq $default "__audit" | ternary .Values.api.audit (or .Values.collector.enabled .Values.remoteClusters) -}}
+{{- if and $isFilled (include "distributed-logger.overlaps" (list $default $guarded)) -}}
+{{- fail (printf "the default topic %s would hold pod logs or the audit, but the leader prints it and the token for programs reads it. Change collector.topic, collector.namespaceTopics or kafka.topic, so that the names differ" $default) -}}
+{{- end -}}
+{{- $names := list $default -}}
 {{- $size := 0 -}}
+{{- $omitted := 0 -}}
 {{- range .Values.logger.topics -}}
 {{- $name := (ternary . (dict "name" .) (kindIs "map" .)).name -}}
-{{- $isGuarded := false -}}
-{{- range $guarded -}}
-{{- $isCovered := and (hasSuffix "*" $name) (hasPrefix (trimSuffix "*" $name) .) -}}
-{{- if or $isCovered (hasPrefix (print . ".") (print $name ".")) }}{{ $isGuarded = true }}{{ end -}}
-{{- end -}}
-{{- if not (or $isGuarded (eq $name (first $names))) -}}
+{{- if not (or (eq $name $default) (include "distributed-logger.overlaps" (list $name $guarded))) -}}
 {{- $size = add $size (len $name) 1 -}}
-{{- if and (le $size 40000) (lt (len $names) 1000) }}{{ $names = append $names $name }}{{ end -}}
+{{- if and (le $size 40000) (lt (len $names) 1000) }}{{ $names = append $names $name }}{{ else }}{{ $omitted = add1 $omitted }}{{ end -}}
 {{- end -}}
 {{- end -}}
-{{- toJson $names -}}
+{{- dict "names" $names "omitted" $omitted | toJson -}}
 {{- end -}}
 
 {{/* A token of the API. Takes (list $ "holder" <the value that names its Secret> <roles> "limits"). */}}
