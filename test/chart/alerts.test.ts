@@ -63,7 +63,7 @@ test('searches, headers and remote clusters reach the sender as they were given'
   const query = 'namespace:=shop "card: declined, twice"\n/\\$(HOME)$$/ # {a}\n';
   const alerts = {
     searches: [{ name: 'Declined', query, atLeast: 5_000_000, severity: 'critical' }],
-    headers: { 'X-Scope-OrgID': 12_345_678, 'X-Team': 'a$b' },
+    headers: { 'X-Scope-OrgID': '007', 'X-Team': 'a$b' },
     remoteCauses: ['edge'],
   };
   const remoteClusters = {
@@ -77,7 +77,7 @@ test('searches, headers and remote clusters reach the sender as they were given'
   assert.partialDeepStrictEqual(parseArguments(args.slice(1), {}).options, {
     search: [{ ...alerts.searches[0], query: query.trim().replace('\n', ' ') }],
     alertmanagerHeader: [
-      ['x-scope-orgid', '12345678'],
+      ['x-scope-orgid', '007'],
       ['x-team', 'a$b'],
     ],
     loggers: `logs/${NAME}`,
@@ -104,8 +104,8 @@ test('each file in the arguments is mounted', async () => {
 
 test('values with which it cannot work give an error that names the remedy', async () => {
   for (const [values, message] of [
-    [[], /needs collector.enabled and collector.events.*values-pods.yaml/],
-    [[{ collector: { enabled: true } }], /needs collector.enabled and collector.events/],
+    [[], /needs collector.enabled and collector.events/],
+    [[{ collector: { enabled: true, events: false } }], /needs collector.enabled and collector.events/],
     [[SECURE, COLLECTED], /alerts.tokenSecret.name must be set/],
     [[SECURE, COLLECTED, { alerts: { tokenSecret: SECURE.api.tokens.clientSecret } }], /can also append/],
     [
@@ -122,6 +122,24 @@ test('values with which it cannot work give an error that names the remedy', asy
   ])
     await assert.rejects(rendered(...values), message);
   assert.ok(find(await rendered(COLLECTED), 'Deployment', SENDER));
+});
+
+test('a header value that YAML has read as a number is refused, because 007 would be sent as 7', async () => {
+  for (const value of [7, 12_345_678])
+    await assert.rejects(
+      rendered(PODS, { alerts: { headers: { 'X-Scope-OrgID': value } } }),
+      /alerts\.headers\.X-Scope-OrgID must be a string.*quotes/,
+    );
+});
+
+test('searches are refused without an Alertmanager, which would get their alerts', async () => {
+  const alerts = { searches: [{ name: 'Oom', query: 'oom' }] };
+  for (const values of [{}, PODS])
+    await assert.rejects(
+      render({ values: { ...values, alerts } }),
+      /alerts\.searches needs alerts\.alertmanagers/,
+    );
+  assert.match(argumentsOf(await rendered(PODS, { alerts })).join(' '), /--search=name=Oom/);
 });
 
 test('links use the external address, if there is one', async () => {

@@ -11,8 +11,12 @@ test('bucket.url takes off without quotes, which YAML reads as false, but not on
   await assert.rejects(render({ values: { bucket: { url: true } } }), /bucket.url/);
 });
 
-test('bucket.autoRestore is refused without a bucket, where it would protect nothing', async () => {
-  await assert.rejects(render({ values: { bucket: { autoRestore: true } } }), /needs bucket.url/);
+test('a new cluster restores its newest backup by default, and a logger without a bucket is not told to', async () => {
+  const settingWith = async (bucket: object) =>
+    get(await render({ values: { bucket } }), 'ConfigMap', 'distributed-logger').data.DLOG_AUTO_RESTORE;
+  assert.equal(await settingWith({ url: 's3://b1/logs' }), 'true');
+  assert.equal(await settingWith({ url: 's3://b1/logs', autoRestore: false }), 'false');
+  assert.equal(await settingWith({}), undefined);
 });
 
 test('the export needs a bucket, and a retention of at least a day', async () => {

@@ -7,7 +7,7 @@ import { parse } from 'yaml';
 import type { Settings } from '../../src/shipping/settings.ts';
 import { get, onlyContainer } from '../support/manifests.ts';
 import { chartDirectory, conformityProblems, render, renderText, runHelm } from '../support/tools.ts';
-import { merged, type Values } from '../support/values.ts';
+import { merged, OPEN, type Values } from '../support/values.ts';
 
 const NAME = 'distributed-logger';
 const ARM = { 'kubernetes.io/arch': 'arm64' };
@@ -90,9 +90,10 @@ describe('the built-in collector in the chart', () => {
 
   it('gets empty settings for values that are unset', async () => {
     const collector = { enabled: true, flushInterval: '2500ms' };
+    const empty = { mask: { presets: [] }, clusterName: '' };
     const unset = { mask: null, clusterName: null, excludeLines: null, proxy: null, resources: null };
-    const settings = await settingsOf({ collector: { ...collector, ...unset } });
-    assert.deepEqual(settings, await settingsOf({ collector }));
+    const settings = await settingsOf({ ...OPEN, collector: { ...collector, ...unset } });
+    assert.deepEqual(settings, await settingsOf({ ...OPEN, collector: { ...collector, ...empty } }));
     assert.deepEqual([settings.tokenFile, settings.caFile, settings.topics[0].flushMs], ['', '', 2500]);
   });
 

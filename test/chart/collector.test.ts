@@ -6,7 +6,7 @@ import { parse } from 'yaml';
 import { BOUNDS } from '../../src/api/bounds.ts';
 import { get, spec, type Workload } from '../support/manifests.ts';
 import { chartDirectory, conformityProblems, type Manifest, render, renderText } from '../support/tools.ts';
-import { merged, type Values } from '../support/values.ts';
+import { merged, type Values, withBareCollector } from '../support/values.ts';
 
 const NAME = 'distributed-logger';
 const GiB = 2 ** 30;
@@ -122,7 +122,8 @@ describe('the collector in the chart', () => {
 });
 
 describe('the collector’s topics', () => {
-  const topics = async (values: Values) => fileOf(await collected(values), 'topics');
+  const topics = async (values: Values) =>
+    fileOf(await collected(merged(withBareCollector(), values)), 'topics');
   const keeping = (name: string, bytes: number) => ({ name, settings: { 'retention.bytes': String(bytes) } });
 
   it('share half of a volume', async () => {
@@ -175,11 +176,17 @@ describe('Grafana’s data sources', () => {
   const monitoring = { datasource: { enabled: true } };
 
   it('are one for the default topic without the collector', async () => {
-    const [only, ...others] = fileOf(await render({ values: { monitoring } }), 'datasource').datasources;
-    assert.deepEqual(
-      [only.type, only.url, only.secureJsonData, others],
-      ['loki', `http://${NAME}.default.svc:8080`, {}, []],
-    );
+    for (const [open, credentials] of [
+      [true, {}],
+      [false, { basicAuthPassword: '$LOGS_TOKEN' }],
+    ]) {
+      const objects = await render({ values: { monitoring, api: { open } } });
+      const [only, ...others] = fileOf(objects, 'datasource').datasources;
+      assert.deepEqual(
+        [only.type, only.url, only.secureJsonData, others],
+        ['loki', `http://${NAME}.default.svc:8080`, credentials, []],
+      );
+    }
   });
 
   it('are one for each of the collector’s topics, with credentials from Grafana’s environment', async () => {

@@ -20,6 +20,7 @@ import { findBusybox } from '../../scripts/tools/index.ts';
 import { serverConfig } from '../../src/stack/consul-server.ts';
 import { onlyContainer, spec } from '../support/manifests.ts';
 import { render } from '../support/tools.ts';
+import { OPEN } from '../support/values.ts';
 
 const NAME = 'distributed-logger-consul';
 const WITHOUT = ['1.8.7', '1.14.11', '1.15.2', '1.15.0+ent'];
@@ -54,7 +55,7 @@ const STAND_INS = {
 
 /** A pod whose user owns the volume, with mode 755, and can write nowhere else. */
 async function podOf(t, consul = {}) {
-  const { template } = spec(await render({ values: { consul } }), 'StatefulSet', NAME);
+  const { template } = spec(await render({ values: { ...OPEN, consul } }), 'StatefulSet', NAME);
   const root = mkdtempSync(join(tmpdir(), 'distributed-logger-consul-'));
   t.after(() => rmSync(root, { recursive: true }));
   chmodSync(root, 0o755);

@@ -11,6 +11,7 @@ import {
   type Workload,
 } from '../support/manifests.ts';
 import { type Manifest, type RenderOptions, render } from '../support/tools.ts';
+import { OPEN } from '../support/values.ts';
 
 const name = 'distributed-logger-consul';
 const external = { enabled: false, externalUrls: ['http://consul-a:8500', 'https://consul-b:8501'] };
@@ -46,10 +47,16 @@ describe('Consul in the chart', () => {
       const service = spec<Service>(objects, 'Service', String(statefulSet.serviceName));
       assert.equal(service.clusterIP, 'None');
       assert.equal(service.publishNotReadyAddresses, true);
-      const { consulUrls } = await loggerConfig({ values: { consul: { replicas } } });
+      const urlsWith = async (values: object) =>
+        (await loggerConfig({ values: { ...values, consul: { replicas } } })).consulUrls;
+      const hosts = Array.from({ length: replicas }, (_, index) => `${name}-${index}.${name}`);
       assert.deepEqual(
-        consulUrls,
-        Array.from({ length: replicas }, (_, index) => `http://${name}-${index}.${name}:8500`),
+        await urlsWith({}),
+        hosts.map((host) => `https://${host}.logs.svc:8501`),
+      );
+      assert.deepEqual(
+        await urlsWith(OPEN),
+        hosts.map((host) => `http://${host}:8500`),
       );
     }
   });

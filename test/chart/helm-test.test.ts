@@ -72,6 +72,7 @@ describe('helm test', () => {
     assert.deepEqual(container.env, [
       { name: 'LEADER_URL', value: 'http://distributed-logger-leader:8080' },
       { name: 'LOGGERS_URL', value: 'http://distributed-logger:8080' },
+      { name: 'TOKEN_FILE', value: '/secrets/token/token' },
     ]);
     const { data } = get(objects, 'ConfigMap', 'distributed-logger-test') as unknown as { data: object };
     assert.deepEqual(Object.keys(data), ['append-and-read.mjs']);

@@ -12,6 +12,7 @@ import {
   type Workload,
 } from '../support/manifests.ts';
 import { type Manifest, type RenderOptions, render } from '../support/tools.ts';
+import { OPEN } from '../support/values.ts';
 
 const name = 'distributed-logger';
 const fields = {
@@ -45,7 +46,7 @@ describe('the loggers in the chart', () => {
     assert.equal(read.cluster, name);
     assert.equal(read.apiUrl, null);
     assert.equal(read.podIp, '10.244.1.7');
-    assert.equal(read.peerAddress, `${name}-0.${name}-headless:9090`);
+    assert.equal(read.peerAddress, `${name}-0.${name}-headless.default.svc:9090`);
     assert.equal(read.kubernetes, 'on');
     assert.equal(read.podName, `${name}-0`);
     assert.equal(read.namespace, 'default');
@@ -53,18 +54,19 @@ describe('the loggers in the chart', () => {
     assert.equal(read.dataDir, '/data');
     assert.deepEqual(
       read.consulUrls,
-      [0, 1, 2].map((index) => `http://${name}-consul-${index}.${name}-consul:8500`),
+      [0, 1, 2].map((index) => `https://${name}-consul-${index}.${name}-consul.default.svc:8501`),
     );
   });
 
-  it('know each other by the names of the headless Service', () => {
+  it('know each other by the names of the headless Service', async () => {
     const { serviceName, replicas } = statefulSet(objects);
     const expected = Array.from({ length: replicas ?? 0 }, (_, index) => {
       const pod = `${name}-${index}`;
       return { id: pod, peer: `${pod}.${serviceName}:9090` };
     });
     assert.equal(expected.length, 3);
-    const { read } = config(objects);
+    assert.deepEqual(config(objects).read.peers, expected);
+    const { read } = config(await render({ values: OPEN }));
     assert.deepEqual(read.peers, expected);
     assert.deepEqual(read.peers[0], { id: read.id, peer: read.peerAddress });
     const headless = spec<Service>(objects, 'Service', String(serviceName));
@@ -253,7 +255,7 @@ describe('the loggers in the chart', () => {
     const one = { name: 'one', image: 'x:1', volumeMounts: [mount] };
     const other = await renderWith(
       { volumes: [volume], volumeMounts: [mount], extraInitContainers: [one], extraContainers: [one] },
-      { values: { peers: { tls: { secretName: 'peers' } } } },
+      { values: { ...OPEN, peers: { tls: { secretName: 'peers' } } } },
     );
     const { containers, initContainers, volumes } = statefulSet(other).template.spec;
     assert.deepEqual(initContainers, [one]);

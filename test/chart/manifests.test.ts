@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { describe, it } from 'node:test';
 import { parse } from 'yaml';
-import { onlyContainer, pods, type Service } from '../support/manifests.ts';
+import { pods, type Service } from '../support/manifests.ts';
 import { restrictedViolations } from '../support/pod-security.ts';
 import {
   chartDirectory,
@@ -13,6 +13,7 @@ import {
   type RenderOptions,
   renderText,
 } from '../support/tools.ts';
+import { OPEN } from '../support/values.ts';
 
 const { version } = parse(await readFile(`${chartDirectory}/Chart.yaml`, 'utf8')) as { version: string };
 const secure = parse(await readFile(`${chartDirectory}/values-secure.yaml`, 'utf8')) as Record<
@@ -31,6 +32,8 @@ const scheduling = {
 };
 const variants: Record<string, RenderOptions> = {
   'as it comes': {},
+  'without generated Secrets': { values: OPEN },
+  'with an open API': { values: { api: { open: true } } },
   'under a long release name': { release: `with.a.dot-${'long-'.repeat(8)}ng` },
   'under a name whose 42nd character is a dash': { release: `${'long'.repeat(10)}a--b` },
   'one of each': { values: { logger: { replicas: 1 }, consul: { replicas: 1 } } },
@@ -147,7 +150,7 @@ for (const [variant, options] of Object.entries(variants)) {
         assert.equal(labels['app.kubernetes.io/instance'], options.release ?? 'distributed-logger', of);
         assert.match(
           labels['app.kubernetes.io/component'] ?? '',
-          /^(logger|producer|consul|acl|monitoring|test)$/,
+          /^(logger|producer|consul|acl|secrets|monitoring|test)$/,
           of,
         );
         assert.equal(labels['app.kubernetes.io/managed-by'], 'Helm', of);
@@ -170,23 +173,24 @@ for (const [variant, options] of Object.entries(variants)) {
       assert.ok(made.length >= 2);
       for (const [owner, template] of made) {
         const { spec } = template;
-        const container = onlyContainer(template);
         assert.deepEqual(restrictedViolations(spec), [], owner);
         assert.equal(spec.securityContext?.runAsNonRoot, true, owner);
         assert.ok(Number(spec.securityContext?.runAsUser) > 0, owner);
         assert.deepEqual(spec.securityContext?.seccompProfile, { type: 'RuntimeDefault' }, owner);
-        assert.deepEqual(
-          container.securityContext,
-          {
-            allowPrivilegeEscalation: false,
-            readOnlyRootFilesystem: true,
-            capabilities: { drop: ['ALL'] },
-          },
-          owner,
-        );
         const isLogger = template.metadata.labels?.['app.kubernetes.io/component'] === 'logger';
         assert.equal(spec.automountServiceAccountToken, isLogger, owner);
-        assert.ok(container.resources?.requests && container.resources.limits, `${owner} has no resources`);
+        for (const container of spec.containers) {
+          assert.deepEqual(
+            container.securityContext,
+            {
+              allowPrivilegeEscalation: false,
+              readOnlyRootFilesystem: true,
+              capabilities: { drop: ['ALL'] },
+            },
+            owner,
+          );
+          assert.ok(container.resources?.requests && container.resources.limits, `${owner} has no resources`);
+        }
       }
     });
   });

@@ -5,6 +5,7 @@ import { before, describe, it } from 'node:test';
 import { onlyContainer, pods } from '../support/manifests.ts';
 import { allows, type Endpoint } from '../support/network-policy.ts';
 import { type Manifest, type RenderOptions, render } from '../support/tools.ts';
+import { OPEN } from '../support/values.ts';
 
 const NAMESPACE = 'logs';
 const NAME = 'distributed-logger';
@@ -153,9 +154,9 @@ describe('the chart’s NetworkPolicies', () => {
     for (const from of [stranger, blueStranger, outside('203.0.113.9')]) {
       assert.ok(open.may(from, open.of('logger'), 8080));
       assert.equal(open.may(from, open.of('logger'), 9090), false);
-      assert.equal(open.may(from, open.of('consul'), 8500), false);
+      assert.equal(open.may(from, open.of('consul'), 8501), false);
     }
-    assert.ok(open.may(open.of('logger'), open.of('consul'), 8500));
+    assert.ok(open.may(open.of('logger'), open.of('consul'), 8501));
   });
 
   it('let the clients of the API speak Kafka’s protocol too, and those outside at a port of their own', async () => {
@@ -179,7 +180,10 @@ describe('the chart’s NetworkPolicies', () => {
   });
 
   it('allow Prometheus to scrape from its namespace only', async () => {
-    const watched = await rendered({ monitoringNamespace: { 'kubernetes.io/metadata.name': 'monitoring' } });
+    const watched = await rendered(
+      { monitoringNamespace: { 'kubernetes.io/metadata.name': 'monitoring' } },
+      OPEN,
+    );
     assert.ok(watched.may(prometheus, watched.of('logger'), 8080));
     assert.ok(watched.may(prometheus, watched.of('producer'), 8081));
     assert.equal(watched.may(prometheus, watched.of('logger'), 9090), false);
@@ -189,8 +193,17 @@ describe('the chart’s NetworkPolicies', () => {
       { monitoringNamespace: { 'kubernetes.io/metadata.name': 'monitoring' } },
       { monitoring: { enabled: true } },
     );
-    assert.ok(scraped.may(prometheus, scraped.of('consul'), 8500));
+    assert.ok(scraped.may(prometheus, scraped.of('consul'), 8501));
     assert.equal(scraped.may(prometheus, scraped.of('consul'), 8300), false);
+  });
+
+  it('allow Consul’s plain port instead, if it has no TLS', async () => {
+    const plain = await rendered(
+      { monitoringNamespace: { 'kubernetes.io/metadata.name': 'monitoring' } },
+      { ...OPEN, monitoring: { enabled: true } },
+    );
+    for (const from of [plain.of('logger'), prometheus]) assert.ok(plain.may(from, plain.of('consul'), 8500));
+    assert.equal(plain.may(stranger, plain.of('consul'), 8500), false);
   });
 
   it('allow loggers to reach an external Consul at its ports, and the Kubernetes API at its addresses', async () => {

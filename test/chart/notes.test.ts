@@ -31,28 +31,32 @@ describe('the notes of the chart', () => {
   });
 
   it('say what is open, and to whom', async () => {
-    const open = await notes(...set('collector.enabled=true,kafka.enabled=true'));
+    const open = await notes(...set('secrets.generate=false,collector.enabled=true,kafka.enabled=true'));
     for (const door of ["The API and Kafka's port", 'The port of replication', 'Consul'])
       assert.ok(open.includes(`- ${door}: every pod can`), door);
-    assert.match(open, /prints the collected lines of pods:/);
+    assert.match(open, /prints all records:/);
     const pods = ['--values', `${chartDirectory}/values-pods.yaml`];
-    assert.doesNotMatch(await notes(...pods), /every pod|prints the collected/);
+    assert.doesNotMatch(await notes(...pods), /every pod|prints all/);
     assert.match(
       await notes(...pods, ...set('collector.namespaceTopics.shop=sales')),
-      /prints the collected lines of sales:/,
+      /prints the records of the default topic:/,
     );
+    const api = await notes(...set('api.open=true'));
+    assert.match(api, /^- The API: every pod can read, append and delete/m);
+    assert.doesNotMatch(api, /- Consul|- The port of replication|TOKEN/);
   });
 
   it("lead to the pods' errors, and ask for no retention of their lines", async () => {
     const text = await notes('--values', `${chartDirectory}/values-pods.yaml`);
     assert.match(text, /dlog search --kube --release logs\/demo 'level:>=error'$/m);
     assert.match(text, /^The oldest lines of pods are deleted/m);
+    assert.doesNotMatch(text, /logger\.retentionBytes/, 'it would cut the budget of pod logs');
   });
 
   it('fit on one screen', async () => {
-    for (const values of ['values.yaml', 'values-pods.yaml']) {
+    for (const [values, lines] of Object.entries({ 'values.yaml': 32, 'values-pods.yaml': 38 })) {
       const text = await notes('--values', `${chartDirectory}/${values}`);
-      assert.ok(text.trim().split('\n').length <= 32, text);
+      assert.ok(text.trim().split('\n').length <= lines, text);
     }
   });
 
@@ -88,7 +92,9 @@ describe('the notes of the chart', () => {
   });
 
   it('warn if Prometheus has no token for Consul', async () => {
-    const acl = set('monitoring.enabled=true,consul.acl.managementSecret.name=a,consul.tokenSecret.name=b');
+    const acl = set(
+      'secrets.generate=false,monitoring.enabled=true,consul.acl.managementSecret.name=a,consul.tokenSecret.name=b',
+    );
     assert.match(await notes(...acl), /Set monitoring\.consulTokenSecret\.name/);
     assert.doesNotMatch(
       await notes(...acl, ...set('monitoring.consulTokenSecret.name=c')),
@@ -96,15 +102,52 @@ describe('the notes of the chart', () => {
     );
   });
 
-  it('with the defaults', async () => {
+  it('with the defaults: dlog needs no token, and curl gets the generated one', async () => {
     const text = await notes();
+    assert.match(text, /^ {2}dlog page --kube --release logs\/demo$/m);
+    assert.match(text, /can append to and read demo-distributed-logger\./);
+    assert.match(
+      text,
+      /TOKEN=\$\(kubectl --namespace logs get secret demo-distributed-logger-generated-app-token --output jsonpath='\{\.data\.token\}' \| base64 --decode\)$/m,
+    );
+    const commands = text.match(/^ {2}curl .*/gm);
+    assert.equal(commands.length, 3);
+    for (const command of commands) assert.match(command, /--header "Authorization: Bearer \$TOKEN"/);
+    assert.doesNotMatch(text, /admin-token|WARNING/);
+  });
+
+  it('name the declared topics that the generated token has no room for', async () => {
+    const withTopics = (count: number) =>
+      notes(...set(`logger.topics={${Array.from({ length: count }, (_, index) => `t${index}`)}}`));
+    assert.match(await withTopics(2), /read demo-distributed-logger, t0, t1\./);
+    assert.doesNotMatch(await withTopics(999), /WARNING/);
+    assert.match(await withTopics(1002), /^WARNING: .* no room for the 3 declared topics after t998\./m);
+  });
+
+  it('give Kafka’s clients their settings, if they need a token', async () => {
+    const settingsWith = async (...values: string[]) =>
+      (await notes(...set('kafka.enabled=true', ...values))).match(/(?<=^ {2})[a-z.]+=.*/gm);
+    const bootstrap = 'bootstrap.servers=demo-distributed-logger.logs.svc:9092';
+    const login = ['sasl.mechanism=PLAIN', 'sasl.username=app', 'sasl.password=$TOKEN'];
+    assert.deepEqual(await settingsWith(), [bootstrap, 'security.protocol=SASL_PLAINTEXT', ...login]);
+    assert.deepEqual(await settingsWith('api.tls.secretName=api'), [
+      bootstrap,
+      'security.protocol=SASL_SSL',
+      'ssl.ca.location=ca.crt',
+      ...login,
+    ]);
+    assert.equal(await settingsWith('api.open=true'), null);
+  });
+
+  it('with an open API', async () => {
+    const text = await notes(...set('api.open=true'));
     assert.match(text, /^3 loggers are starting as the StatefulSet demo-distributed-logger/m);
     assert.match(
       text,
       /curl --header 'Content-Type: text\/plain' --data 'hello' http:\/\/localhost:8080\/api\/v1\/log$/m,
     );
     assert.match(text, /port-forward service\/demo-distributed-logger-leader 8080:8080$/m);
-    assert.match(text, /api\/v1\/search\?q=hello'\n {2}http:\/\/localhost:8080\/$/m);
+    assert.match(text, /api\/v1\/search\?q=hello'\n\nThe page .* at http:\/\/localhost:8080\/\.$/m);
     assert.doesNotMatch(text, /TOKEN|ca\.crt|distributed-logger\/client|consul kv/);
   });
 
@@ -153,13 +196,15 @@ describe('the notes of the chart', () => {
   });
 
   it('with tokens, but none for the chart’s own clients', async () => {
-    const text = await notes(...set('api.tokens.secretName=keys', 'producer.enabled=false'));
+    const text = await notes(
+      ...set('secrets.generate=false', 'api.tokens.secretName=keys', 'producer.enabled=false'),
+    );
     assert.match(text, /TOKEN=one of the tokens in the Secret keys$/m);
   });
 
   it('with a key whose name has a dot', async () => {
     const text = await notes(
-      ...set('api.tokens.secretName=keys', 'api.tokens.clientSecret.name=one'),
+      ...set('secrets.generate=false', 'api.tokens.secretName=keys', 'api.tokens.clientSecret.name=one'),
       ...['--set-string', 'api.tokens.clientSecret.key=read.grafana'],
     );
     assert.match(text, /jsonpath='\{\.data\.read\\\.grafana\}'/);

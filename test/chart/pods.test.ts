@@ -6,7 +6,7 @@ import { parse } from 'yaml';
 import { parseDeclaredTopics } from '../../src/service/index.ts';
 import { get } from '../support/manifests.ts';
 import { chartDirectory, conformityProblems, render, runHelm } from '../support/tools.ts';
-import { merged } from '../support/values.ts';
+import { merged, OPEN } from '../support/values.ts';
 
 const NAME = 'distributed-logger';
 const FILE = `${chartDirectory}/values-pods.yaml`;
@@ -14,7 +14,12 @@ const pods = parse(await readFile(FILE, 'utf8'));
 
 const rendered = (values = {}) => render({ values: merged(pods, values) });
 const planOf = (objects) =>
-  JSON.parse(get(objects, 'Job', `${NAME}-secrets`).spec.template.spec.containers[0].args[0]);
+  JSON.parse(
+    get(objects, 'Job', `${NAME}-secrets`).spec.template.spec.containers[0].args[0].replaceAll(
+      '$(POD_NAMESPACE)',
+      'default',
+    ),
+  );
 
 test('an installation and an upgrade render the same valid objects without a cluster', async () => {
   const template = ['template', NAME, chartDirectory, '--values', FILE];
@@ -34,7 +39,8 @@ test('each Secret is generated in the namespace of the objects that use it', asy
         (name) => `${object.metadata.namespace ?? 'default'}/${name}`,
       ),
     );
-  assert.deepEqual(new Set(used), generated);
+  // Only the user's programs mount this one.
+  assert.deepEqual(new Set([...used, `default/${NAME}-generated-app-token`]), generated);
 });
 
 test('a Secret that the values name is used, and not generated', async () => {
@@ -130,7 +136,10 @@ test('values that cannot work are refused', async () => {
   const masking = (expression) => rendered({ collector: { mask: { expressions: [expression] } } });
   await assert.rejects(masking('(?<=a)b'), /error parsing regexp/);
   await assert.rejects(masking('a*'), /matches the empty text/);
-  await assert.rejects(rendered({ secrets: { generate: false } }), /needs secrets\.generate or/);
+  await assert.rejects(
+    rendered({ ...OPEN, api: { kubernetesAccess: true } }),
+    /needs an API that requires tokens/,
+  );
 });
 
 test('the audit has a topic beside the budget, unless the name is taken', async () => {

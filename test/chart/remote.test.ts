@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import { parse } from 'yaml';
 import { get } from '../support/manifests.ts';
 import { chartDirectory, conformityProblems, render, renderText } from '../support/tools.ts';
-import { merged } from '../support/values.ts';
+import { merged, OPEN } from '../support/values.ts';
 
 const NAME = 'distributed-logger';
 const valuesIn = async (file: string) => parse(await readFile(`${chartDirectory}/${file}`, 'utf8'));
@@ -74,6 +74,10 @@ test('a declared cluster gets a budget and a token, and no existing token gains 
   );
 });
 
+test('a remote release generates no Secret, whatever secrets.generate says', async () => {
+  assert.deepEqual(await render({ values: remote }), await render({ values: merged(remote, OPEN) }));
+});
+
 const LOWERED = { logger: { topics: [{ name: 'pods.*', settings: { 'budget.bytes': '2Gi' } }] } };
 
 test('budgets fit after the local one is lowered, and a bucket needs none', async () => {
@@ -92,9 +96,13 @@ for (const [values, message] of [
     merged(remote, { collector: { namespaceTopics: { a: 'b' } } }),
     /always sends to the topics remote-pods.prod/,
   ],
-  [merged(remote, { secrets: { generate: true } }), /secrets.generate belongs in the central install/],
+  [
+    merged(remote, { api: { kubernetesAccess: true } }),
+    /api.kubernetesAccess belongs in the central install/,
+  ],
   [merged(pods, { collector: { endpoint: 'https://logs.test' } }), /install it with values-remote.yaml/],
-  [{ remoteClusters: { prod: SMALL } }, /remoteClusters needs secrets.generate or api.tokens/],
+  [{ ...OPEN, remoteClusters: { prod: SMALL } }, /remoteClusters needs an API that requires tokens/],
+  [central(SMALL, { api: { open: true } }), /remoteClusters needs an API .* remove api.open/],
   [central(SMALL, { collector: { clusterName: 'prod' } }), /must differ from the remote cluster prod/],
   [central({}), /remoteClusters.prod.budgetBytes must be set/],
   [central({ budgetBytes: '1Gi' }), /need 5120Mi .* 60% of logger.persistence.size is 4915Mi/],

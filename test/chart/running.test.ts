@@ -6,10 +6,13 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
+import { closingProblem } from '../../src/secrets/closing.ts';
 import { FakeApiServer } from '../support/api-server.ts';
-import { find, get, spec, type Workload } from '../support/manifests.ts';
+import { find, get, pods, spec, type Workload } from '../support/manifests.ts';
 import { lastRelease } from '../support/releases.ts';
 import { chartDirectory, type Manifest, manifests, render, runHelm } from '../support/tools.ts';
+import { merged, OPEN, type Values } from '../support/values.ts';
+import { jobOf } from './secrets-job.ts';
 
 const RELEASE = 'demo';
 const NAME = 'demo-distributed-logger';
@@ -20,7 +23,8 @@ const NAME = 'demo-distributed-logger';
  */
 function answer(path: string, known: readonly Manifest[], objects: readonly Manifest[]): object | undefined {
   const versions = [...new Set(known.map(({ apiVersion }) => apiVersion))];
-  const plural = ({ kind }: Manifest): string => `${kind.toLowerCase().replace(/y$/, 'ie')}s`;
+  const plural = ({ kind }: Manifest): string =>
+    `${kind.toLowerCase().replace(/y$/, 'ie').replace(/s$/, 'se')}s`;
   if (path === '/version') return { major: '1', minor: '34', gitVersion: 'v1.34.0' };
   if (path === '/api') return { kind: 'APIVersions', versions: ['v1'] };
   if (path === '/apis') {
@@ -51,13 +55,23 @@ function answer(path: string, known: readonly Manifest[], objects: readonly Mani
     : items.find(({ metadata }) => metadata.name === name);
 }
 
+/** Values as arguments of --set. */
+const flattened = (values: Values, prefix = ''): string[] =>
+  Object.entries(values).flatMap(([name, value]) => {
+    if (Array.isArray(value)) return `${prefix}${name}={${value}}`;
+    return typeof value === 'object'
+      ? flattened(value as Values, `${prefix}${name}.`)
+      : `${prefix}${name}=${value}`;
+  });
+
 describe('an upgrade of a running release', () => {
   let directory: string;
   const server = new FakeApiServer();
   let running: readonly Manifest[] = [];
 
   before(async () => {
-    const known = [...(await render()), { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'any' } }];
+    const collected = await render({ values: { collector: { enabled: true } } });
+    const known = [...collected, { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'any' } }];
     server.route('GET', '*', ({ url }) => {
       const found = answer(url.pathname, known, running);
       return found && [200, found];
@@ -91,7 +105,7 @@ describe('an upgrade of a running release', () => {
   const loggers = (objects: readonly Manifest[], name = NAME): Workload =>
     spec<Workload>(objects, 'StatefulSet', name);
 
-  for (const [value, complaint] of [
+  for (const [value, complaint, installed = {}] of [
     [
       'fullnameOverride=audit',
       /are the StatefulSet demo-distributed-logger; under the name audit they would begin an empty log/,
@@ -105,12 +119,17 @@ describe('an upgrade of a running release', () => {
     ['logger.persistence.storageClass=fast', /logger\.persistence\.storageClass is "" and cannot/],
     ['consul.persistence.size=2Gi', /consul\.persistence\.size is 1Gi and cannot change in place/],
     ['consul.replicas=1', /consul\.replicas cannot go down from 3 to 1/],
-    ['peers.tls.secretName=x', /peers\.tls must change in all pods at once/],
-    ['consul.tls.secretName=x', /consul\.tls must change in all pods at once/],
-    ['consul.gossip.keySecret.name=x', /consul\.gossip must change in all pods at once/],
+    ['secrets.generate=false', /peers\.tls must change in all pods at once/],
+    ['secrets.generate=false,peers.tls.secretName=x', /peers\.tls must change in all pods at once/, OPEN],
+    ['secrets.generate=false,consul.tls.secretName=x', /consul\.tls must change in all pods at once/, OPEN],
+    [
+      'secrets.generate=false,consul.gossip.keySecret.name=x',
+      /consul\.gossip must change in all pods at once/,
+      OPEN,
+    ],
   ] as const)
     it(`refuses ${value}, unless the StatefulSets were deleted`, async () => {
-      await install();
+      await install(installed);
       await assert.rejects(upgraded(value), complaint);
       running = running.filter(({ kind }) => kind !== 'StatefulSet');
       await upgraded(value);
@@ -136,7 +155,7 @@ describe('an upgrade of a running release', () => {
   function runPods(name: string, states: string, revision = 'new'): void {
     const readyReplicas = states.split('+').length - 1;
     const { template } = spec<Workload>(running, 'StatefulSet', name);
-    const pods = [...states].map((state, index) => ({
+    const made = [...states].map((state, index) => ({
       apiVersion: 'v1',
       kind: 'Pod',
       metadata: {
@@ -149,7 +168,7 @@ describe('an upgrade of a running release', () => {
     Object.assign(get(running, 'StatefulSet', name), { status: { readyReplicas, updateRevision: 'new' } });
     running = [
       ...running.filter(({ kind }) => kind !== 'Pod'),
-      ...pods.filter((_, index) => states[index] !== ' '),
+      ...made.filter((_, index) => states[index] !== ' '),
     ];
   }
   const RESTART = 'logger.logLevel=debug';
@@ -190,8 +209,94 @@ describe('an upgrade of a running release', () => {
   });
 
   const installLast = async (values = {}, release = RELEASE): Promise<void> => {
-    running = await render({ release, values, chart: (await lastRelease()).chart });
+    const closed = { secrets: { generate: true }, ...values };
+    running = await render({ release, values: closed, chart: (await lastRelease()).chart });
   };
+
+  /** What the Job says about the running pods, where Helm cannot look at them. */
+  async function problemOfJob(values: Values): Promise<string | null> {
+    const { closing } = jobOf(await render({ release: RELEASE, values }), 'default');
+    const made = pods(running).map(([name, { metadata, spec }]) => ({
+      metadata: { ...metadata, name },
+      spec,
+    }));
+    return closingProblem(closing, async (selector) =>
+      made.filter(({ metadata }) =>
+        selector.split(',').every((term) => metadata.labels[term.split('=')[0]] === term.split('=')[1]),
+      ),
+    );
+  }
+  /** The template and the Job must agree. */
+  async function assertUpgrade(values: Values, refusal: RegExp | null): Promise<void> {
+    const upgrading = () => upgraded(...flattened(values));
+    if (refusal === null) {
+      await upgrading();
+      assert.equal(await problemOfJob(values), null);
+    } else {
+      await assert.rejects(upgrading(), refusal);
+      assert.match(await problemOfJob(values), refusal);
+    }
+  }
+  const bothWays = (sets: string): RegExp =>
+    new RegExp(
+      `\`kubectl --namespace default delete statefulset --cascade=foreground ${sets}\`.* set secrets\\.generate=false`,
+    );
+  const BOTH_WAYS = bothWays(`${NAME} ${NAME}-consul`);
+  const OWN_TLS = {
+    peers: { tls: { secretName: 'peers' } },
+    consul: { tls: { secretName: 'consul' }, gossip: { keySecret: { name: 'gossip' } } },
+  };
+  const OWN_ACL = { consul: { acl: { managementSecret: { name: 'root' } }, tokenSecret: { name: 'acl' } } };
+  const OWN_TOKENS = { api: { tokens: { secretName: 'tokens', clientSecret: { name: 'client' } } } };
+  const OPEN_API = { api: { open: true } };
+
+  for (const [what, values, refusal = BOTH_WAYS] of [
+    ['no protection', {}],
+    ['a collector', { collector: { enabled: true } }],
+    ['one logger', { logger: { replicas: 1 }, consul: { replicas: 1 } }],
+    [
+      'an external Consul',
+      { consul: { enabled: false, externalUrls: ['http://consul:8500'] } },
+      bothWays(NAME),
+    ],
+    ['only tokens', OWN_TOKENS],
+    ['an open Consul', { ...OWN_TOKENS, peers: OWN_TLS.peers }],
+    ['a Consul without ACLs', { ...OWN_TOKENS, ...OWN_TLS }],
+    ['an open API', merged(OWN_TLS, OWN_ACL)],
+  ] as const)
+    it(`stops before it closes the last release with ${what}, and accepts both ways that it names`, async () => {
+      await installLast({ ...OPEN, ...values });
+      await assertUpgrade(values, refusal);
+      await upgraded(...flattened({ ...OPEN, ...values }));
+      assert.equal(
+        find(await render({ release: RELEASE, values: { ...OPEN, ...values } }), 'Job', `${NAME}-secrets`),
+        undefined,
+      );
+      running = running.filter(({ kind }) => kind !== 'StatefulSet');
+      await assertUpgrade(values, null);
+    });
+
+  it('with api.open, still stops before it closes replication and Consul, and only then', async () => {
+    await installLast(OPEN);
+    await assertUpgrade(OPEN_API, BOTH_WAYS);
+    await installLast({ ...OPEN, ...merged(OWN_TLS, OWN_ACL) });
+    await assertUpgrade({ ...OPEN_API, ...merged(OWN_TLS, OWN_ACL) }, null);
+  });
+
+  it('accepts a closed install of the last release, with generated Secrets or its own', async () => {
+    await installLast();
+    await assertUpgrade({}, null);
+    const own = { ...OWN_TOKENS, ...merged(OWN_TLS, OWN_ACL) };
+    await installLast({ ...OPEN, ...own });
+    await assertUpgrade(own, null);
+  });
+
+  it('opens and closes only the API in a rolling update', async () => {
+    await install();
+    await assertUpgrade(OPEN_API, null);
+    await install(OPEN_API);
+    await assertUpgrade({}, null);
+  });
 
   it('protects the majority of Consul too, and that of the last release', async () => {
     for (const name of [NAME, `${NAME}-consul`]) {

@@ -18,6 +18,7 @@ import {
 } from '../support/manifests.ts';
 import { restrictedViolations } from '../support/pod-security.ts';
 import { chartDirectory, type Manifest, render } from '../support/tools.ts';
+import { OPEN } from '../support/values.ts';
 
 type Values = Record<string, Record<string, unknown>>;
 interface SecretVolume {
@@ -275,7 +276,7 @@ describe('contradicting security settings', () => {
     [
       'metrics behind tokens that are not there',
       { api: { tokens: { forMetrics: true } } },
-      /needs api\.tokens\.secretName/,
+      /needs an API that requires tokens/,
     ],
     [
       'ACLs without a token for the loggers',
@@ -295,11 +296,11 @@ describe('contradicting security settings', () => {
     ['an address with TLS where there is none', { logger: { apiUrl: 'https://x' } }, /must begin with http:/],
   ];
   for (const [what, values, complaint] of refused)
-    it(`are refused: ${what}`, () => assert.rejects(render({ values }), complaint));
+    it(`are refused: ${what}`, () => assert.rejects(render({ values: { ...OPEN, ...values } }), complaint));
 
   it('leave out the test if it would have no token', async () => {
     const api = { tokens: { secretName: 'x' } };
-    const objects = await render({ values: { api, producer: { enabled: false } } });
+    const objects = await render({ values: { ...OPEN, api, producer: { enabled: false } } });
     assert.equal(find(objects, 'Pod', `${NAME}-test`), undefined);
     assert.equal(find(objects, 'ConfigMap', `${NAME}-test`), undefined);
   });

@@ -6,7 +6,7 @@ import { describe, it } from 'node:test';
 import { parse } from 'yaml';
 import { chartValues } from '../../scripts/chart-values.ts';
 import { chartDirectory, renderText } from '../support/tools.ts';
-import { merged, type Values } from '../support/values.ts';
+import { BARE_COLLECTOR, merged, OPEN, type Values } from '../support/values.ts';
 import { type Context, SWITCHES } from './switches.ts';
 
 const RELEASE = 'distributed-logger';
@@ -18,10 +18,12 @@ async function contexts(): Promise<Readonly<Record<Context, Values>>> {
   const secure = parse(await readFile(`${chartDirectory}/values-secure.yaml`, 'utf8')) as Values;
   const monitoring = { enabled: true, rules: { enabled: true }, dashboard: { enabled: true } };
   return {
-    plain: {},
+    defaults: {},
+    plain: OPEN,
     secure: merged(secure, { monitoring }),
     collected: merged(secure, {
-      collector: { enabled: true, tokenSecret: { name: 'collector' }, caSecret: { name: 'ca' } },
+      api: { kubernetesAccess: false, audit: false },
+      collector: { ...BARE_COLLECTOR, tokenSecret: { name: 'collector' }, caSecret: { name: 'ca' } },
       monitoring: { ...monitoring, datasource: { enabled: true } },
     }),
     alerting: merged(secure, {
@@ -36,6 +38,7 @@ async function contexts(): Promise<Readonly<Record<Context, Values>>> {
       collector: { endpoint: 'https://logs.test', clusterName: 'prod', tokenSecret: { name: 'token' } },
     }),
     external: {
+      ...OPEN,
       consul: {
         enabled: false,
         externalUrls: ['https://consul:8501'],
@@ -43,6 +46,7 @@ async function contexts(): Promise<Readonly<Record<Context, Values>>> {
       },
     },
     kafka: {
+      ...OPEN,
       kafka: { enabled: true, outside: { type: 'LoadBalancer', address: 'node.test:3109{ordinal}' } },
     },
     routed: {

@@ -18,12 +18,12 @@ export interface Switch {
 }
 
 /**
- * The chart's defaults; values-secure.yaml with monitoring; an external Consul; Kafka's clients, also from
+ * The chart's defaults; those without generated Secrets; values-secure.yaml with monitoring; an external Consul; Kafka's clients, also from
  * outside; an Ingress and an HTTPRoute; the secure one with the collector and data sources; the secure
  * one with the alert sender; and values-remote.yaml.
  */
 export type Context =
-  'plain' | 'secure' | 'external' | 'kafka' | 'routed' | 'collected' | 'alerting' | 'remote';
+  'defaults' | 'plain' | 'secure' | 'external' | 'kafka' | 'routed' | 'collected' | 'alerting' | 'remote';
 
 const LOGGERS = 'StatefulSet/';
 const SETTINGS = 'ConfigMap/';
@@ -246,6 +246,12 @@ export const SWITCHES: Readonly<Record<string, Switch>> = {
     line: 'name: distributed-logger-generated-api-tokens',
     changes: [LOGGERS, ...['Job', 'ServiceAccount', 'Role', 'RoleBinding'].map((kind) => `${kind}/-secrets`)],
   },
+  'api.open': {
+    value: true,
+    within: 'defaults',
+    line: null,
+    changes: [LOGGERS, SETTINGS, PRODUCER, TEST, 'Job/-secrets', 'Role/-secrets'],
+  },
   'api.kubernetesAccess': {
     value: true,
     within: 'secure',
@@ -305,9 +311,9 @@ export const SWITCHES: Readonly<Record<string, Switch>> = {
     changes: [SETTINGS, LOGGERS],
   },
   'bucket.autoRestore': {
-    value: true,
+    value: false,
     along: WITH_BUCKET,
-    line: 'DLOG_AUTO_RESTORE: "true"',
+    line: 'DLOG_AUTO_RESTORE: "false"',
     changes: [SETTINGS, LOGGERS],
   },
   'bucket.endpoint': {
@@ -554,6 +560,12 @@ export const SWITCHES: Readonly<Record<string, Switch>> = {
     value: true,
     line: 'kind: DaemonSet',
     changes: [
+      'ConfigMap/-events',
+      'Deployment/-events',
+      'ConfigMap/-events-position',
+      'Role/-events-position',
+      'RoleBinding/-events-position',
+      'PriorityClass/default.-collector.1000000000',
       COLLECTOR,
       COLLECTOR_SETTINGS,
       TOPICS,

@@ -62,10 +62,15 @@ describe('an upgrade from the last release', () => {
     });
 
   it('restarts no Consul server, if Consul’s version stays the same', async () => {
-    const podOf = async (chart: string) =>
-      get(await template(chart, ['--set=consul.image.tag=1.22.7']), 'StatefulSet', `${NAME}-consul`).spec
-        .template;
-    assert.deepEqual(await podOf(chartDirectory), await podOf(last));
+    const podOf = async (chart: string, parameters: readonly string[]) =>
+      get(
+        await template(chart, ['--set=consul.image.tag=1.22.7', ...parameters]),
+        'StatefulSet',
+        `${NAME}-consul`,
+      ).spec.template;
+    assert.deepEqual(await podOf(chartDirectory, PODS), await podOf(last, PODS));
+    const open = [file('values.yaml')];
+    assert.deepEqual(await podOf(chartDirectory, open), await podOf(last, open));
   });
 
   for (const [name, parameters] of Object.entries({ local: PODS, remote: REMOTE })) {

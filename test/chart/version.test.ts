@@ -34,9 +34,19 @@ describe('the defaults of another version', async () => {
       const chart = await chartWith(t, 'values.yaml', defaults);
       for (const parameters of [[], ['--set=collector.enabled=true']])
         await assert.rejects(template(chart, ...parameters), /Upgrade with --reset-then-reuse-values/);
+      // The file's values count, even where today's defaults differ.
+      const { secrets, logger, consul } = parse(defaults);
+      const own = {
+        'secrets.generate': secrets.generate,
+        'logger.resources': logger.resources,
+        'consul.resources': consul.resources,
+      };
       assert.equal(
         await template(chartDirectory, `--values=${chart}/values.yaml`),
-        await template(chartDirectory),
+        await template(
+          chartDirectory,
+          ...Object.entries(own).map(([path, value]) => `--set-json=${path}=${JSON.stringify(value)}`),
+        ),
       );
     });
 

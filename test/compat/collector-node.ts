@@ -4,6 +4,7 @@ import { type LocalPod, localPod } from '../support/collector-pod.ts';
 import { eventually } from '../support/eventually.ts';
 import type { Release } from '../support/releases.ts';
 import { render } from '../support/tools.ts';
+import { withBareCollector } from '../support/values.ts';
 
 export const STORED_STATE = new URL('data/collector-by-0.11.0.tar.br', import.meta.url);
 /** In the stored state, the pod `web` has this many lines that were delivered, then queued, and then not read. */
@@ -13,7 +14,7 @@ export const JOB_LINES = 500;
 
 /** Starts the collector of a release with its own chart's configuration, or else today's. */
 export async function startCollector(directory: string, api: string, release?: Release) {
-  const values = { collector: { enabled: true, builtin: true } };
+  const values = withBareCollector({ builtin: true });
   const objects = await render({ values, chart: release?.chart });
   let output = '';
   const onOutput = (text: string) => {

@@ -8,6 +8,7 @@ import { testConsul } from '../support/consul.ts';
 import { eventually } from '../support/eventually.ts';
 import { get } from '../support/manifests.ts';
 import { render } from '../support/tools.ts';
+import { withBareCollector } from '../support/values.ts';
 import { GUIDE, startVmalert } from '../support/vmalert.ts';
 import { setUp, TIME, written } from './collector-node.ts';
 import { directoryOf } from './shipping.ts';
@@ -21,7 +22,7 @@ test('an alert for a text fires on a real line, and not on its own query', async
   const [topics, rules, tokenFile] = ['topics.json', 'rules.yaml', 'token'].map((name) =>
     join(directory, name),
   );
-  const objects = await render({ values: { api: { audit: true }, collector: { enabled: true } } });
+  const objects = await render({ values: { ...withBareCollector(), api: { audit: true } } });
   await writeFile(topics, get(objects, 'ConfigMap', 'distributed-logger-topics').data['topics.json']);
   const node = await setUp(
     t,

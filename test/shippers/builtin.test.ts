@@ -17,6 +17,7 @@ import { recordOf } from '../support/printers.ts';
 import { Random, SEED } from '../support/random.ts';
 import { startLink } from '../support/remote-link.ts';
 import { render } from '../support/tools.ts';
+import { withBareCollector } from '../support/values.ts';
 import { numbered, written } from './collector-node.ts';
 import { directoryOf } from './shipping.ts';
 
@@ -30,7 +31,7 @@ async function setUp(t, { values = {}, count = 1, environment = {} } = {}) {
     count,
     environment: { DLOG_TOPICS: 'pods', ...environment },
   });
-  const objects = await render({ values: { collector: { enabled: true, ...values } } });
+  const objects = await render({ values: withBareCollector(values) });
   const collectors = [];
   t.after(() => Promise.all(collectors.map((one) => one.stop('SIGKILL'))));
   const directory = await directoryOf(t);

@@ -5,6 +5,7 @@ import { localPod } from '../support/collector-pod.ts';
 import { eventually } from '../support/eventually.ts';
 import { Loggers } from '../support/loggers.ts';
 import { render } from '../support/tools.ts';
+import { withBareCollector } from '../support/values.ts';
 import { directoryOf } from './shipping.ts';
 
 export const TIME = '2026-01-31T12:00:00.000000001Z';
@@ -37,7 +38,7 @@ export async function setUp(t, consulUrls: readonly string[], values = {}, more 
   const loggers = await Loggers.start(t, { consulUrls, count: 1, environment });
   const logger = await loggers.inSync();
   await eventually('the topic exists', async () => (await fetch(`${logger.api}/api/v1/topics/pods`)).ok);
-  const objects = await render({ values: { collector: { enabled: true, ...values } } });
+  const objects = await render({ values: withBareCollector(values) });
   // The hooks run in order, and the collector must end before its folder is removed.
   t.after(() => collector.stop('SIGKILL'));
   const directory = await directoryOf(t);

@@ -13,6 +13,7 @@ import { Loggers } from '../support/loggers.ts';
 import { lastRelease } from '../support/releases.ts';
 import { numbered, PodFiles, withoutReaderAll } from '../support/switching.ts';
 import { render } from '../support/tools.ts';
+import { withBareCollector } from '../support/values.ts';
 import { directoryOf } from './shipping.ts';
 
 const WAIT_MS = 120_000;
@@ -51,7 +52,7 @@ async function setUp(t) {
     output: () => output,
     async start(which: 'builtin' | 'opentelemetry', { isCutOff = false, values = {}, ...place } = {}) {
       const objects = await render({
-        values: { collector: { enabled: true, builtin: which === 'builtin', ...values } },
+        values: withBareCollector({ builtin: which === 'builtin', ...values }),
         chart: which === 'builtin' ? undefined : (await lastRelease()).chart,
       });
       const onOutput = (text: string) => {

@@ -13,6 +13,7 @@ import { testConsul } from '../../support/consul.ts';
 import { eventually } from '../../support/eventually.ts';
 import { environment, get, onlyContainer, spec, type Workload } from '../../support/manifests.ts';
 import { render } from '../../support/tools.ts';
+import { OPEN } from '../../support/values.ts';
 
 const RETIRE_MS = 3_000;
 const NAME = 'distributed-logger';
@@ -38,6 +39,7 @@ async function call(
 const chart = () =>
   render({
     values: {
+      ...OPEN,
       consul: { acl: { managementSecret: { name: 'management' } }, tokenSecret: { name: 'loggers' } },
       monitoring: { enabled: true, consulTokenSecret: { name: 'prometheus' } },
     },
@@ -46,7 +48,7 @@ const chart = () =>
 /** The program's setting from the chart, changed to use files in `directory`. */
 async function grantsIn(directory: string): Promise<string> {
   const { template } = spec<Workload>(await chart(), 'Deployment', `${NAME}-acl`);
-  const { GRANTS = '' } = environment([], onlyContainer(template), {});
+  const { GRANTS = '' } = environment([], onlyContainer(template), { 'metadata.namespace': 'logs' });
   return GRANTS.replaceAll(/\/(acl|secrets)\//g, `${directory}/`);
 }
 

@@ -58,3 +58,8 @@ test('a certificate fits its key, hosts and authority, and no other release’s'
     [true, false],
   );
 });
+
+test('each line of limits gets the token', async () => {
+  const { 'agents/sender': sender, 'logs/tokens': directory } = await afterRun({}, 'topics=a\ntopics=b');
+  assert.deepEqual(directory, { 'produce.sender': `${sender.token} topics=a\n${sender.token} topics=b` });
+});

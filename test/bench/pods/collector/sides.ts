@@ -14,6 +14,7 @@ import { buildCollector } from '../../../../scripts/tools/index.ts';
 import { LEADER, localPod } from '../../../support/collector-pod.ts';
 import { eventually } from '../../../support/eventually.ts';
 import { chartDirectory, render } from '../../../support/tools.ts';
+import { OPEN } from '../../../support/values.ts';
 import { built, imageEnvironment } from '../../rig.ts';
 
 export const KINDS = ['built-in', 'minimal'] as const;
@@ -71,7 +72,7 @@ async function podOf(kind: Kind, root: string, api: string) {
   }
   process.env.PROGRAMS ??= dirname(dirname(built()));
   const { collector } = parse(readFileSync(join(chartDirectory, 'values-pods.yaml'), 'utf8'));
-  const objects = await render({ values: { collector } });
+  const objects = await render({ values: { ...OPEN, collector } });
   return localPod(objects, 'collector', { ...place, environment: imageEnvironment('.') });
 }
 
