@@ -262,45 +262,61 @@ describe('k8s/monitoring', () => {
     assert.ok(prometheus.args.includes('--web.listen-address=127.0.0.1:9090'));
   });
 
-  it('gives only the chart’s pods the labels that rules and dashboard use', async () => {
-    const config = parse(await readFile('k8s/monitoring/files/prometheus.yaml', 'utf8')) as Config;
-    const relabel = config.scrape_configs[0]?.relabel_configs ?? [];
-    const values = {
-      collector: { enabled: true, events: true },
-      alerts: { alertmanagers: ['http://a:9093'] },
-    };
-    const objects = await render({ release: name, values });
-    const withoutEvents = pods(objects).filter(([owner]) => !owner.endsWith('-events'));
-    const found = withoutEvents.map(([owner, { metadata, spec: pod }]) => {
-      const meta: Record<string, string> = {
-        __meta_kubernetes_pod_phase: 'Running',
-        __meta_kubernetes_namespace: 'logs',
-        __meta_kubernetes_pod_name: owner,
+  for (const generate of [true, false])
+    it(`gives only the chart’s pods the labels that rules and dashboard use, with secrets.generate=${generate}`, async () => {
+      const config = parse(await readFile('k8s/monitoring/files/prometheus.yaml', 'utf8')) as Config;
+      const values = {
+        secrets: { generate },
+        collector: { enabled: true, events: true },
+        alerts: { alertmanagers: ['http://a:9093'] },
       };
-      for (const [label, value] of Object.entries(metadata.labels ?? {}))
-        meta[`__meta_kubernetes_pod_label_${label.replaceAll(/\W/g, '_')}`] = value;
-      const ports = onlyContainer({ metadata, spec: pod }).ports ?? [];
-      return ports.map(({ name: port }) =>
-        relabelled({ ...meta, __meta_kubernetes_pod_container_port_name: port }, relabel),
+      const objects = await render({ release: name, values });
+      const withoutEvents = pods(objects).filter(([owner]) => !owner.endsWith('-events'));
+      const found = withoutEvents.map(([owner, { metadata, spec: pod }]) => {
+        const meta: Record<string, string> = {
+          __meta_kubernetes_pod_phase: 'Running',
+          __meta_kubernetes_namespace: 'logs',
+          __meta_kubernetes_pod_name: owner,
+        };
+        for (const [label, value] of Object.entries(metadata.labels ?? {}))
+          meta[`__meta_kubernetes_pod_label_${label.replaceAll(/\W/g, '_')}`] = value;
+        const ports = onlyContainer({ metadata, spec: pod }).ports ?? [];
+        return ports.flatMap(({ name: port }) =>
+          config.scrape_configs.map(({ job_name, metrics_path, params, relabel_configs }) => {
+            const ofJob = {
+              job: job_name,
+              __metrics_path__: metrics_path,
+              __param_format: params?.format[0],
+            };
+            return relabelled(
+              { ...ofJob, ...meta, __meta_kubernetes_pod_container_port_name: port },
+              relabel_configs,
+            );
+          }),
+        );
+      });
+      const kept = found.flat().filter((labels) => labels !== null);
+      const consulPath = ['/v1/agent/metrics', 'prometheus'];
+      assert.deepEqual(
+        kept
+          .map(({ job, pod, __metrics_path__, __param_format }) => [
+            job,
+            pod,
+            __metrics_path__,
+            __param_format,
+          ])
+          .sort(),
+        [
+          [name, `StatefulSet/${name}`, undefined, undefined],
+          [`${name}-alerts`, `Deployment/${name}-alerts`, undefined, undefined],
+          [`${name}-collector`, `DaemonSet/${name}-collector`, undefined, undefined],
+          [`${name}-consul`, `StatefulSet/${name}-consul`, ...consulPath],
+          [`${name}-producer`, `Deployment/${name}-producer`, undefined, undefined],
+        ],
       );
+      for (const { namespace, logger_cluster } of kept)
+        assert.deepEqual([namespace, logger_cluster], ['logs', name]);
     });
-    const kept = found.flat().filter((labels) => labels !== null);
-    const consulPath = ['/v1/agent/metrics', 'prometheus'];
-    assert.deepEqual(
-      kept
-        .map(({ job, pod, __metrics_path__, __param_format }) => [job, pod, __metrics_path__, __param_format])
-        .sort(),
-      [
-        [name, `StatefulSet/${name}`, undefined, undefined],
-        [`${name}-alerts`, `Deployment/${name}-alerts`, undefined, undefined],
-        [`${name}-collector`, `DaemonSet/${name}-collector`, undefined, undefined],
-        [`${name}-consul`, `StatefulSet/${name}-consul`, ...consulPath],
-        [`${name}-producer`, `Deployment/${name}-producer`, undefined, undefined],
-      ],
-    );
-    for (const { namespace, logger_cluster } of kept)
-      assert.deepEqual([namespace, logger_cluster], ['logs', name]);
-  });
 });
 
 interface Relabel {
@@ -311,7 +327,12 @@ interface Relabel {
   readonly replacement?: string;
 }
 interface Config {
-  readonly scrape_configs: readonly { readonly relabel_configs: readonly Relabel[] }[];
+  readonly scrape_configs: readonly {
+    readonly job_name: string;
+    readonly metrics_path?: string;
+    readonly params?: { readonly format: readonly string[] };
+    readonly relabel_configs: readonly Relabel[];
+  }[];
 }
 
 /** The part of Prometheus' relabelling that the file uses. Returns null for a dropped target. */
