@@ -1,16 +1,16 @@
 // The last step of an erasure in the bucket, and the survey for its plan. The newest backup names no object with erased records by now.
 //
 // A restored log has its older records in the folders of its origins. If an origin is lost, nobody else can erase there, so this is the
-// one case in which a log deletes in another's folder. It deletes only objects that may hold erased records.
+// one case in which a log deletes in another's folder. A person must name the origin as lost, because in the bucket an idle log looks
+// the same. Only objects that may hold erased records are deleted.
 import { LoggerError } from '../errors.ts';
 import { type ErasedTopic, type Erasure, requestedIn, spansOf, topicIdOf } from '../log/index.ts';
-import { type Backup, partitionIn, readBackup } from './backup.ts';
+import { type Backup, partitionIn } from './backup.ts';
 import { collectKeys } from './extents.ts';
-import { backupsIn } from './find.ts';
+import { backupsIn, intactBackup } from './find.ts';
 import { copyKeyOf, folderOf, pinKey } from './keys.ts';
-import { isReplaced } from './lineage.ts';
 import { Objects } from './objects.ts';
-import { isDamage, keepsVersions, type Store, type Stores } from './store.ts';
+import { keepsVersions, type Store, type Stores } from './store.ts';
 import { removeIn, type Swept, sweep } from './sweep.ts';
 
 /** A deposed leader's upload may arrive between two listings, so a second find is no failure yet. */
@@ -51,8 +51,7 @@ export async function survey(
   for (const folder of lost)
     if (!Object.hasOwn(head.sources, folder))
       throw new LoggerError('invalid-request', `this log was not restored from ${folder}`);
-  const isLost = async (origin: Origin) => lost.includes(origin.folder) || (await isSucceeded(origin, saved));
-  const { origins, remaining } = await reachOf(saved, topics, isLost);
+  const { origins, remaining } = await reachOf(saved, topics, ({ folder }) => lost.includes(folder));
   const folders = [{ store, folder: heir, backups: await backupsIn(store, heir) }, ...origins];
   const newest = Object.fromEntries(origins.map(({ folder, backups }) => [folder, backups.at(-1) ?? null]));
   return {
@@ -68,13 +67,6 @@ async function probeVersions(store: Store, folder: string): Promise<string[]> {
   return await keepsVersions(store);
 }
 
-/** Whether this log has taken the origin's place: it has its URL and its cluster's name, and the origin has not saved since. */
-async function isSucceeded({ store, backups }: Origin, { url, head }: Saved): Promise<boolean> {
-  const key = backups.at(-1);
-  const newest = store.url === url && key !== undefined ? await intactBackup(store, key) : null;
-  return newest !== null && isReplaced(newest, [head]);
-}
-
 /** Deletes all earlier backups and the objects with erased records, and lists the folders again to see that they are gone. */
 export async function sweepErased(saved: Saved, erasure: Erasure): Promise<Omit<Swept, 'removed'>> {
   const { stores, url, head } = saved;
@@ -85,7 +77,7 @@ export async function sweepErased(saved: Saved, erasure: Erasure): Promise<Omit<
   remaining.push(...(await probeVersions(stores(url), folderOf(head.key))));
   // A log that is restored during an erasure inherits the request, but not the consent.
   const agreed = erasure.origins?.heir === folderOf(head.key) ? erasure.origins.newest : {};
-  const isLost = async ({ folder, backups }: Origin) => agreed[folder] === (backups.at(-1) ?? null);
+  const isLost = ({ folder, backups }: Origin) => agreed[folder] === (backups.at(-1) ?? null);
   const reach = await reachOf(saved, topics, isLost);
   remaining.push(...reach.remaining);
   for (const origin of reach.origins)
@@ -110,7 +102,7 @@ async function untilGone(url: string, sweepOnce: () => Promise<number>): Promise
 async function reachOf(
   { stores, url, head }: Saved,
   topics: readonly ErasedTopic[],
-  isLost: (origin: Origin) => Promise<boolean>,
+  isLost: (origin: Origin) => boolean,
 ): Promise<{ origins: Origin[]; remaining: string[] }> {
   const origins: Origin[] = [];
   const remaining: string[] = [];
@@ -126,13 +118,13 @@ async function reachOf(
     if (restored === null && (await isEmpty(store, folder))) continue;
     const origin = { store, folder, backups: await backupsIn(store, folder) };
     const pins = await pinsIn(store, folder, head, topics);
-    const mayRun = !(await isLost(origin));
+    const mayRun = !isLost(origin);
     isRead ||= mayRun || pins.count > 0;
     if (restored !== null && !mayHold(restored, topics)) continue;
     remaining.push(...pins.remaining);
     if (mayRun)
       remaining.push(
-        `${store.url}/${folder} belongs to a log that this one continues, and that may still run`,
+        `${store.url}/${folder} belongs to a log that this one continues, and that may still run (if it is lost for good, erase again with --lost ${folder})`,
       );
     else if (isRead) remaining.push(`${store.url}/${folder} is also read by another log`);
     else origins.push(origin);
@@ -202,10 +194,6 @@ async function sweepOrigin(
   }
   return removed;
 }
-
-/** Null if it is missing or damaged. */
-const intactBackup = (store: Store, key: string): Promise<Backup | null> =>
-  readBackup(store, key).catch((error: unknown) => (isDamage(error) ? null : Promise.reject(error)));
 
 async function isEmpty(store: Store, folder: string): Promise<boolean> {
   for await (const name of store.list(`${folder}/`, true)) if (!name.endsWith('/')) return false;

@@ -141,6 +141,45 @@ export async function findBackup(stores: Stores, from: string): Promise<Found> {
   return found;
 }
 
+/**
+ * The backup that a setting names for a new log of `cluster` in `url`. Rejects if that cluster has restored it before: the setting
+ * may have been forgotten since, and the records after that restore would be dropped.
+ */
+export async function findUnrestored(
+  stores: Stores,
+  from: string,
+  url: string,
+  cluster: string,
+): Promise<Found> {
+  const found = await findBackup(stores, from);
+  const restored = await restoredFrom(stores(found.url), folderOf(found.backup.key), sourceOf(from).backup);
+  if (restored.size === 0) return found;
+  // A log without an intact backup cannot be continued, and must not block the restore that replaces it.
+  const { all } = await listBackups(stores, url);
+  const later = all
+    .map(({ backup }) => backup)
+    .filter(({ key, sources }) => [folderOf(key), ...Object.keys(sources)].some((one) => restored.has(one)));
+  const heirs = heirsOf(cluster, later).map((backup) => described({ url, backup }));
+  if (heirs.length === 0) return found;
+  throw unavailable(
+    `${from} was restored before, and is continued by ${heirs.join(', ')}. To keep the later records, restore that log instead. To begin again without them, use another bucket URL or cluster name`,
+  );
+}
+
+/** The folders of the logs that were restored from this backup, or from any in `folder` if it is null. Each has left a pin. */
+async function restoredFrom(store: Store, folder: string, backup: string | null): Promise<Set<string>> {
+  const holders = new Set<string>();
+  for await (const name of store.list(`${folder}/pins/`)) {
+    const pinned = backup === null ? null : await intactBackup(store, `${folder}/pins/${name}`);
+    if (pinned === null || pinned.key === backup) holders.add(name.replace(/\.json\.gz$/, ''));
+  }
+  return holders;
+}
+
+/** Null if it is missing or damaged. */
+export const intactBackup = (store: Store, key: string): Promise<Backup | null> =>
+  readBackup(store, key).catch((error: unknown) => (isDamage(error) ? null : Promise.reject(error)));
+
 /** The newest intact backup of a cluster's line of descent. Null only if the bucket has answered, and has no log of that name. */
 export async function findHeir(stores: Stores, url: string, cluster: string): Promise<Found | null> {
   return onlyOf(url, await heirsIn(stores, url, cluster));

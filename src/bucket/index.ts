@@ -14,6 +14,7 @@ export {
   type Found,
   findBackup,
   findHeir,
+  findUnrestored,
   foldersIn,
   heirsIn,
   listBackups,

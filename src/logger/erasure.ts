@@ -73,9 +73,8 @@ export class Eraser {
       );
     this.#keys.forgetReported();
     if (isRepeat) return;
-    // During an outage the request is recorded all the same. It then deletes in no other log's folder.
-    const isAway = this.#outage !== undefined && scope.lost === undefined;
-    const survey = isAway ? null : await bucket?.survey(requested, scope.lost ?? []);
+    // Only `lost` needs the bucket, so other requests are also recorded during an outage.
+    const survey = scope.lost && (await bucket?.survey(requested, scope.lost));
     const { end: id, tables } = this.#log;
     const topics = topicsAfter(erasureIn(tables.atEnd), topic, id, tables.atEnd.bucket !== null);
     await appends.command(noteErasure('request', { id, topics, origins: survey?.origins }), BEGIN_PACKS);

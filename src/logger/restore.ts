@@ -66,7 +66,7 @@ export function followBackup(
     for (let key: string | null = null; isNew() && !ending.aborted; await pause(SEED_POLL_MS, ending)) {
       try {
         const found = await (from
-          ? code.findBackup(stores, from)
+          ? code.findUnrestored(stores, from, url, config.cluster)
           : code.findHeir(stores, url, config.cluster));
         if ((found?.backup.key ?? '') === key) continue;
         seed = found && (await code.seedOf(stores, found));

@@ -175,8 +175,12 @@ const FAULTS: Faults = {
     bucket,
   ],
   'an erasure does not list the bucket again': [SWEEP, 'removed > 0 ?', 'false ?', bucket],
-  'an erasure takes the origin of another cluster': [SWEEP, ' && isReplaced(newest, [head])', '', origins],
-  'an erasure takes an origin at another URL': [SWEEP, 'store.url === url && ', '', origins],
+  'an erasure takes an origin that nobody named as lost': [
+    SWEEP,
+    '=> lost.includes(folder)',
+    '=> true',
+    origins,
+  ],
   'an erasure takes an origin that has saved since': [
     SWEEP,
     'agreed[folder] === (backups.at(-1) ?? null)',

@@ -56,6 +56,18 @@ export const RESTORE_MUTANTS: Readonly<Record<string, SourceMutant>> = {
     'if (!isDamage(error)) return null;\n      damage ??=',
     following,
   ),
+  'a forgotten source is restored again': mutant(
+    'src/bucket/find.ts',
+    'heirs.length === 0',
+    'true',
+    following,
+  ),
+  'one restore blocks every backup of a log': mutant(
+    'src/bucket/find.ts',
+    'pinned.key === backup',
+    'true',
+    following,
+  ),
   'a leader saves over a rival': mutant(
     'src/bucket/bucket.ts',
     'if (isRivalled) return',

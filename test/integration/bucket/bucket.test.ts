@@ -154,8 +154,16 @@ test('the store reads ranges, and lists more than one page', async (t) => {
 
 test('a wrong key and a wrong bucket are named, without the key, and appends go on', async () => {
   const wrongKey = `not-the-${SECRET_KEY}`;
-  const loggers = await start(settings({ DLOG_BUCKET_URL: s3.newUrl(), AWS_SECRET_ACCESS_KEY: wrongKey }), 1);
+  const loggers = await make(settings({ DLOG_BUCKET_URL: s3.newUrl(), AWS_SECRET_ACCESS_KEY: wrongKey }), 1);
   const [logger] = loggers.all;
+  // A new log waits, because the bucket may have its backup.
+  logger.start();
+  await eventually('the cause is named', async () =>
+    /check AWS_SECRET_ACCESS_KEY/.test((await warning(logger, 'restore-blocked')).message),
+  );
+  await logger.kill();
+  logger.start(undefined, { DLOG_AUTO_RESTORE: 'false' });
+  await loggers.inSync();
   await append(loggers, 0);
   await warning(logger, 'bucket-unusable');
   const health = await dlog('health', '--url', logger.api);

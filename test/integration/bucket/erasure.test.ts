@@ -394,13 +394,13 @@ test('what a tombstone has deleted leaves both indexes and the table, whichever 
 test("a restored log erases in the lost log's folder and table, and can be restored again", async (t) => {
   const url = s3.newUrl();
   const table = s3.newUrl();
-  const cluster = await start(t, { DLOG_BUCKET_URL: url, DLOG_AUTO_RESTORE: 'true' }, 1);
+  const cluster = await start(t, { DLOG_BUCKET_URL: url }, 1);
   await leak(cluster);
   await cluster.succeeds('erase', 'other', '--deleted', '--yes');
   await eventually('the bucket has an index', async () => (await kindsAt(url)).has('index'));
   await exportTable(cluster, url, table);
   const [logger] = cluster.loggers.all;
-  const { cluster: name } = await logger.status();
+  const { cluster: name, bucket } = await logger.status();
   const restore = async () => {
     await logger.kill();
     await logger.wipe();
@@ -414,7 +414,13 @@ test("a restored log erases in the lost log's folder and table, and can be resto
   assert.match((await cluster.dlog(...erase)).errors, /--take-over first/);
   await exportTable(cluster, url, table, '--take-over', '--yes');
   await deleteLeak(cluster);
-  await cluster.succeeds(...erase);
+  const objects = await s3.keys(`${url}/${bucket.folder}`);
+  const unnamed = await cluster.dlog(...erase);
+  assert.equal(unnamed.code, 1);
+  assert.match(unnamed.errors, new RegExp(`--lost ${bucket.folder}`));
+  assert.deepEqual(await s3.keys(`${url}/${bucket.folder}`), objects);
+  for (const begin of ['gone', 'orders']) await cluster.client.erasure({ begin, lost: [bucket.folder] });
+  await cluster.succeeds(...erase, '--lost', bucket.folder);
   await exportTable(cluster, url, table);
   assert.deepEqual([await copiesAt(url), await copiesAt(table), await copiesOn(logger)], [[], [], []]);
   const listed = await runCli(['bucket', 'list', url], { environment: s3.environment });

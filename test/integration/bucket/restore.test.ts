@@ -34,7 +34,6 @@ const settings = (more = {}) => ({
   ...s3.environment,
   DLOG_BUCKET_URL: url,
   DLOG_BUCKET_BACKUP_MS: String(DAY_MS),
-  DLOG_AUTO_RESTORE: 'true',
   DLOG_PRINT_RECORDS: 'false',
   ...more,
 });
@@ -152,6 +151,19 @@ step(
     assert.deepEqual((await next.status()).warnings ?? [], []);
   },
 );
+
+step('a forgotten DLOG_RESTORE_FROM restores nothing, and names the log that has all records', async () => {
+  const [first] = (await listed()).sort((a, b) => (a.time < b.time ? -1 : 1));
+  const latest = (await backUp(await loggers.inSync())).split('/backups/')[0];
+  await lose(loggers.all);
+  for (const logger of loggers.all) logger.start(undefined, { DLOG_RESTORE_FROM: first.url });
+  const { message } = await warning(loggers.all[0], 'restore-blocked');
+  assert.ok(message.includes(`is continued by ${latest} `), message);
+  await Promise.all(loggers.all.map((logger) => logger.kill()));
+  for (const logger of loggers.all) logger.start(undefined, { DLOG_RESTORE_FROM: '' });
+  assert.deepEqual(await valuesOf(await loggers.inSync()), values);
+  await backUp(await loggers.inSync());
+});
 
 step('a rebuild behind the bucket is refused, and if it is forced the newer backup stays', async () => {
   const leader = await loggers.inSync();

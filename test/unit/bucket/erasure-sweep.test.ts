@@ -9,6 +9,7 @@ import { erasedLog } from './erased-log.ts';
 
 const LARGE = 300_000;
 const folderOf = ({ log }) => log.tables.committed.bucket.folder;
+const lost = (log) => ({ lost: [folderOf(log)] });
 const keysOf = (log) =>
   [...log.memory.objects.keys()].filter((key) => key.startsWith(`${URL}/${folderOf(log)}/`));
 
@@ -51,19 +52,21 @@ async function assertErased(log, scope = {}) {
 for (const restores of [1, 2])
   test(`after ${restores} restores, a log erases in the lost folders, and other records stay readable`, async () => {
     const first = await original();
-    const log = await restored(restores === 1 ? first : await restored(first));
-    const { backups } = await log.eraser.plan('default');
+    const last = restores === 1 ? first : await restored(first);
+    const log = await restored(last);
+    const scope = { lost: [...new Set([first, last].map(folderOf))] };
+    const { backups } = await log.eraser.plan('default', scope);
     assert.deepEqual(
       [backups.length, backups.at(-1)],
       [restores + 1, { url: `${URL}/${folderOf(first)}`, count: 2 }],
     );
-    await assertErased(log);
+    await assertErased(log, scope);
     assert.ok(keysOf(first).some((key) => key.includes('/index/1.1/orders.0/')));
     const { stores } = log.memory;
     await assert.rejects(seedOf(stores, await findBackup(stores, `${URL}/${folderOf(first)}`)), /is missing/);
     assert.ok((await findHeir(stores, URL, 'c')).backup.key.startsWith(folderOf(log)));
     await log.command({ delete: 'orders' });
-    assert.deepEqual(await log.erase('orders'), []);
+    assert.deepEqual(await log.erase('orders', scope), []);
     assert.deepEqual(
       keysOf(first).filter((key) => key.includes('orders')),
       [],
@@ -76,7 +79,7 @@ test('an erasure keeps the objects of its topic that have only living records, a
   await first.save();
   const log = await restored(first);
   await log.command({ delete: 'orders' });
-  assert.deepEqual(await log.erase(), []);
+  assert.deepEqual(await log.erase('default', lost(first)), []);
   assert.deepEqual(await log.living(), ['living', 'later']);
   assert.ok(keysOf(first).some((key) => key.includes('/partitions/orders-0/')));
 });
@@ -95,14 +98,15 @@ test('records from after a restore are erased without the other log, in both log
   }
 });
 
-for (const other of [{ url: 's3://logs/b' }, { cluster: 'trial' }])
-  test(`a log with another ${Object.keys(other)} erases in its origin only if that is named as lost`, async () => {
+for (const other of [{}, { url: 's3://logs/b' }, { cluster: 'trial' }])
+  test(`a log restored with ${JSON.stringify(other)} erases in its origin only if that is named as lost`, async () => {
     const first = await original();
     const log = await restored(first, other);
     const before = keysOf(first);
     assert.match((await log.eraser.plan('default')).remaining.join(), /may still run/);
-    assert.match((await log.erase()).join(), /may still run/);
+    assert.match((await log.erase()).join(), new RegExp(`may still run.*--lost ${folderOf(first)}`));
     assert.deepEqual(keysOf(first), before);
+    assert.deepEqual(await first.living(), ['hunter2', 'hunter2', 'living']);
     await assert.rejects(log.erase('default', { lost: [folderOf(log)] }), /was not restored from/);
     await assertErased(log, { lost: [folderOf(first)] });
   });
@@ -110,7 +114,7 @@ for (const other of [{ url: 's3://logs/b' }, { cluster: 'trial' }])
 test('an origin that saves after the request is left alone', async () => {
   const first = await original();
   const log = await restored(first);
-  await log.eraser.begin('default');
+  await log.eraser.begin('default', lost(first));
   first.append('alive');
   await first.save();
   const before = keysOf(first);
@@ -122,13 +126,13 @@ for (const source of ['the origin', 'this log'])
   test(`a log that is restored from ${source} after the request is named, and keeps its records`, async () => {
     const first = await original();
     const log = await restored(first);
-    await log.eraser.begin('default');
+    await log.eraser.begin('default', lost(first));
     const trial = await restored(source === 'this log' ? log : first, { cluster: 'trial' });
     assert.match((await log.finish()).join(), new RegExp(`pins/${folderOf(trial)}.json.gz keeps`));
     assert.deepEqual(await trial.living(), ['hunter2', 'hunter2', 'living']);
     for (const key of log.memory.objects.keys())
       if (key.includes(folderOf(trial))) log.memory.objects.delete(key);
-    await assertErased(log);
+    await assertErased(log, lost(first));
   });
 
 test('a folder that the log may only read is named, and one that is gone is not', async (t) => {
@@ -141,7 +145,7 @@ test('a folder that the log may only read is named, and one that is gone is not'
     return remove(key);
   });
   await log.command({ delete: 'orders' });
-  assert.deepEqual(await log.erase(), ['AccessDenied']);
+  assert.deepEqual(await log.erase('default', lost(first)), ['AccessDenied']);
   keysOf(first).forEach(remove);
   assert.deepEqual(await log.erase(), []);
 });

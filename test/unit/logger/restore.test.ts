@@ -68,3 +68,66 @@ for (const [how, from] of [
       assert.match(await seedFrom(t, broken, from, () => broken.requests === failing), /the bucket is away/);
     }
   });
+
+/** A log with one more record and backup. */
+async function logIn(memory, { restoreFrom = '', url = URL, cluster = 'c', nowMs = 1000 } = {}) {
+  const leader = await leaderIn(memory, { url, restoreFrom, nowMs });
+  leader.parts.settings.cluster = cluster;
+  const save = async () => {
+    leader.append('a record');
+    return `${url}/${(await leader.save()).key}`;
+  };
+  const backup = await save();
+  return { save, backup, folder: backup.split('/backups/')[0] };
+}
+
+const outcomeOf = (t, memory, from) => seedFrom(t, memory, from, (seed) => !/not answered/.test(seed));
+
+for (const named of ['folder', 'backup'])
+  test(`a ${named} that the cluster has restored before is refused, and its latest log is offered`, async (t) => {
+    const memory = new MemoryBucket();
+    const original = await logIn(memory);
+    const from = original[named];
+    const second = await logIn(memory, { restoreFrom: from, nowMs: 2000 });
+    // As when the original is stopped only after the restore.
+    await original.save();
+    assert.match(await outcomeOf(t, memory, from), new RegExp(`continued by ${second.folder} [^/]*$`));
+    const third = await logIn(memory, { restoreFrom: second.folder, nowMs: 3000 });
+    const offer = new RegExp(`continued by ${third.folder} [^/]*$`);
+    assert.match(await outcomeOf(t, memory, from), offer);
+    for (const key of memory.objects.keys()) if (key.startsWith(second.folder)) memory.objects.delete(key);
+    assert.match(await outcomeOf(t, memory, from), offer);
+    assert.ok((await outcomeOf(t, memory, third.folder)).snapshot);
+  });
+
+test('a forgotten source at another URL is refused too', async (t) => {
+  const memory = new MemoryBucket();
+  const url = 's3://logs/old';
+  await logIn(memory, { url });
+  await logIn(memory, { restoreFrom: url });
+  assert.match(await outcomeOf(t, memory, url), /was restored before/);
+});
+
+for (const other of [{ cluster: 'trial' }, { url: 's3://logs/b' }])
+  test(`a backup is restored again under another ${Object.keys(other)}`, async (t) => {
+    const memory = new MemoryBucket();
+    const { backup, folder } = await logIn(memory);
+    await logIn(memory, { restoreFrom: backup, ...other });
+    for (const from of [backup, folder]) assert.ok((await outcomeOf(t, memory, from)).snapshot);
+  });
+
+test('a second attempt may restore another backup of the same log', async (t) => {
+  const memory = new MemoryBucket();
+  const original = await logIn(memory);
+  await logIn(memory, { restoreFrom: await original.save() });
+  assert.ok((await outcomeOf(t, memory, original.backup)).snapshot);
+});
+
+test('a restored log without an intact backup does not block a second restore', async (t) => {
+  const memory = new MemoryBucket();
+  const { backup } = await logIn(memory);
+  const { folder } = await logIn(memory, { restoreFrom: backup });
+  for (const key of memory.objects.keys())
+    if (key.startsWith(folder)) memory.objects.set(key, Buffer.from('damaged'));
+  assert.ok((await outcomeOf(t, memory, backup)).snapshot);
+});
