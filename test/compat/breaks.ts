@@ -13,6 +13,9 @@ export interface Break {
 export const BREAKS: readonly Break[] = [
   { note: 'WebSocket append stream', lost: {} },
   { note: '`kube-untrusted`', lost: {} },
+  { note: '`not-confirmed`', lost: {} },
+  { note: 'listens only on the loopback address', lost: {} },
+  { note: '`unknown-host`', lost: {} },
   { note: 'level 9', lost: {} },
   { note: '`dlog raise-format`', lost: { 'dlog lines': /\braise-format\b/, dlog: /^dlog raise-format / } },
   { note: '`POST /api/v1/format`', lost: { routes: /^POST \/api\/v1\/format\b/ } },
