@@ -249,10 +249,8 @@ describe('the collector on a cluster', () => {
       return pods.size === writers.size || undefined;
     });
     const { name: leader } = await secure.agreedLeader();
-    await eventually('the leader prints these lines', RECOVERY_MS, async () => {
-      const printed = await stack.namespace.kubectl(['logs', leader, '--tail=20']);
-      return printed.includes('"msg":"Received ') || undefined;
-    });
+    // The API needs tokens, so the leader must not print these lines.
+    assert.doesNotMatch(await stack.namespace.kubectl(['logs', leader]), /"msg":"Received /);
     await shop.apply(writerPod('brief', writers.get('web-0'), 'brief'));
     await shop.kubectl(['delete', 'pod', ...writers.keys()]);
   });
