@@ -43,7 +43,10 @@ test('an alert for a text fires on a real line, and not on its own query', async
   const { address: alertmanager, notified } = await startAlertmanager(t, directory);
   const vmalert = await startVmalert(t, { rules, api, tokenFile, alertmanager });
 
-  await eventually('the logger prints the query', async () => lines.some((line) => line.includes(TEXT)));
+  await eventually('the logger audits the query', async () =>
+    lines.some((line) => line.includes('"kind":"search"')),
+  );
+  assert.ok(!lines.some((line) => line.includes(TEXT)), 'it prints only a digest of the query');
   await node.write(
     'default_distributed-logger-0',
     [...lines, '{"level":30,"msg":"last"}'].flatMap(now),
