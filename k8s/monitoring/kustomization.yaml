@@ -23,5 +23,8 @@ configMapGenerator:
   - name: distributed-logger-grafana-dashboards
     files:
       - files/dashboard.json
+  - name: distributed-logger-guard
+    files:
+      - files/guard.mjs
   - name: distributed-logger-no-tokens
     literals: [loggers=none, consul=none]

@@ -68,7 +68,7 @@ spec:
       targetPort: alertmanager
 ---
 # Alerts quote log lines, so only the alert sender and the vmalert of docs/how-to/alert.md may connect to Alertmanager.
-# This needs a network plugin that enforces policies.
+# The guard container has the same rule, because not every network plugin enforces policies.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -91,8 +91,8 @@ spec:
       ports:
         - port: 9093
 ---
-# None of these programs asks for a login, and all show what only some users may read. So they share a pod, and Prometheus and Grafana
-# listen on 127.0.0.1, where only `kubectl port-forward` reaches them.
+# None of these programs asks for a login, and all show what only some users may read. So they share a pod and listen on 127.0.0.1, where
+# only `kubectl port-forward` reaches them. Prometheus and Alertmanager are behind a proxy, files/guard.mjs.
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -128,13 +128,12 @@ spec:
             - --config.file=/etc/prometheus/prometheus.yaml
             - --storage.tsdb.path=/prometheus
             - --storage.tsdb.retention.time=1d
-            - --web.listen-address=127.0.0.1:9090
-          ports:
-            - name: http
-              containerPort: 9090
+            - --web.listen-address=127.0.0.1:19090
+            # By default, pages of all sites may read the responses.
+            - --web.cors.origin=none
           readinessProbe:
             exec:
-              command: [wget, -q, -O, /dev/null, "http://127.0.0.1:9090/-/ready"]
+              command: [wget, -q, -O, /dev/null, "http://127.0.0.1:19090/-/ready"]
             timeoutSeconds: 3
           resources:
             requests:
@@ -159,6 +158,11 @@ spec:
           env:
             - name: GF_SERVER_HTTP_ADDR
               value: 127.0.0.1
+            # Redirects other host names, with which a web site could read through a forwarded port (DNS rebinding).
+            - name: GF_SERVER_DOMAIN
+              value: localhost
+            - name: GF_SERVER_ENFORCE_DOMAIN
+              value: "true"
             - name: LOGS_TOKEN
               valueFrom:
                 secretKeyRef:
@@ -190,6 +194,13 @@ spec:
             exec:
               command: [wget, -q, -O, /dev/null, "http://127.0.0.1:3000/api/health"]
             timeoutSeconds: 3
+          # Grafana reads the token only at its start, so it restarts if the Secret appears or changes later.
+          livenessProbe:
+            exec:
+              command: [sh, -c, 'test "`cat /logs-token/token 2>/dev/null`" = "$LOGS_TOKEN"']
+            timeoutSeconds: 3
+            # The volume follows the Secret with a delay.
+            failureThreshold: 12
           resources:
             requests:
               cpu: 50m
@@ -210,6 +221,8 @@ spec:
               subPath: dashboards.yaml
             - name: dashboards
               mountPath: /etc/grafana/dashboards
+            - name: logs-token
+              mountPath: /logs-token
             - name: grafana-data
               mountPath: /var/lib/grafana
             - name: tmp
@@ -221,14 +234,7 @@ spec:
             - --storage.path=/alertmanager
             # A single replica.
             - --cluster.listen-address=
-          ports:
-            - name: alertmanager
-              containerPort: 9093
-          readinessProbe:
-            httpGet:
-              path: /-/ready
-              port: alertmanager
-            timeoutSeconds: 3
+            - --web.listen-address=127.0.0.1:19093
           resources:
             requests:
               cpu: 10m
@@ -245,7 +251,47 @@ spec:
               mountPath: /etc/alertmanager
             - name: alertmanager-data
               mountPath: /alertmanager
+        - name: guard
+          image: node:24.24.0-slim
+          command: [node, /guard/guard.mjs]
+          env:
+            - name: NODE_EXTRA_CA_CERTS
+              value: /var/run/secrets/kubernetes.io/serviceaccount/ca.crt
+            - name: POD_IP
+              valueFrom:
+                fieldRef:
+                  fieldPath: status.podIP
+          ports:
+            - name: http
+              containerPort: 9090
+            - name: alertmanager
+              containerPort: 9093
+          readinessProbe:
+            tcpSocket:
+              port: alertmanager
+            timeoutSeconds: 3
+          resources:
+            requests:
+              cpu: 10m
+              memory: 32Mi
+            limits:
+              memory: 128Mi
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities:
+              drop: [ALL]
+          volumeMounts:
+            - name: guard
+              mountPath: /guard
       volumes:
+        - name: guard
+          configMap:
+            name: distributed-logger-guard
+        - name: logs-token
+          secret:
+            secretName: distributed-logger-generated-grafana-token
+            optional: true
         - name: config
           configMap:
             name: distributed-logger-prometheus

@@ -10,7 +10,7 @@ import { parse, parseAllDocuments } from 'yaml';
 import { installConda } from '../../scripts/tools/conda.ts';
 import { findBusybox, findPromtool } from '../../scripts/tools/index.ts';
 import { eventually, run } from '../support/cluster.ts';
-import { imageOf, loadImage } from '../support/kube-images.ts';
+import { imageOf, loadGuardImage, loadImage } from '../support/kube-images.ts';
 import { CHART, RECOVERY_MS } from '../support/kube-stack.ts';
 import { storySteps } from '../support/kube-story.ts';
 import { UserProject } from '../support/user-project.ts';
@@ -122,6 +122,7 @@ describe('the Kubernetes tutorial', () => {
     if (!LAB) return;
     if (!IMAGES_LOADED) await run(LAB, ['consul-image', await imageOf('consul')]);
     await loadPrometheusImage();
+    await loadGuardImage();
   });
   after(async () => {
     if (project === undefined) return;
@@ -167,6 +168,13 @@ describe('the Kubernetes tutorial', () => {
     await enter(/promtool query/, (output) => {
       assert.deepEqual(output.match(/=> \d/g), ['=> 1', '=> 0', '=> 0']);
       assert.match(output, new RegExp(`"${leader}"} => 1`));
+    });
+    const query = `promtool query instant http://127.0.0.1:9090 'sum(up{job="${NAME}-consul"})'`;
+    await eventually('Prometheus scrapes Consul', RECOVERY_MS, async () => {
+      const output = await project.shell(
+        `kubectl exec deployment/${NAME}-prometheus -c prometheus -- ${query}`,
+      );
+      return output.includes('=> 3 ') || undefined;
     });
   });
 

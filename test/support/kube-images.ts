@@ -1,6 +1,6 @@
 // The images that tests on a cluster need. As a program, this file builds and loads those of the product, the last release and Consul.
 // Tests load the last release themselves, unless IMAGES_LOADED is set.
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { mkdtemp, mkdtempDisposable, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import { parse } from 'yaml';
@@ -31,6 +31,14 @@ export async function loadCollectorImage(lab: string): Promise<void> {
   } finally {
     await rm(directory, { recursive: true });
   }
+}
+
+/** The lab has no registry, so it gets its own Node.js image under the name that the guard of k8s/monitoring asks for. */
+export async function loadGuardImage(): Promise<void> {
+  const [image] = /node:\S+/.exec(await readFile('k8s/monitoring/prometheus.yaml', 'utf8'));
+  await using folder = await mkdtempDisposable(join(tmpdir(), 'distributed-logger-image-'));
+  await writeFile(join(folder.path, 'Dockerfile'), 'FROM node:24-slim\nUSER 472\n');
+  await loadImage(image, folder.path);
 }
 
 export async function loadReleaseImage({ directory }: Release): Promise<{ repository: string; tag: string }> {

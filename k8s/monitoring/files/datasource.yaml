@@ -3,7 +3,7 @@ datasources:
   - name: Prometheus
     type: prometheus
     uid: prometheus
-    url: http://127.0.0.1:9090
+    url: http://127.0.0.1:19090
     isDefault: true
     jsonData:
       # The scrape interval of Prometheus. Grafana derives the range of rates from it.

@@ -8,7 +8,7 @@ rule_files:
 alerting:
   alertmanagers:
     - static_configs:
-        - targets: [127.0.0.1:9093]
+        - targets: [127.0.0.1:19093]
 scrape_configs:
   - job_name: distributed-logger-pods
     authorization:
