@@ -169,7 +169,7 @@ bucket:
   retentionMs: 0
   # When a cluster starts with empty volumes, restore the newest backup with the same cluster name from bucket.url. The cluster starts with an empty log only if there is no such backup.
   autoRestore: true
-  # URL of a specific backup to restore when a cluster starts with empty volumes. It takes precedence over bucket.autoRestore, and also provides the default for bucket.url. A cluster that already has a log ignores it.
+  # URL of a specific backup to restore when a cluster starts with empty volumes. It takes precedence over bucket.autoRestore, and also provides the default for bucket.url. A cluster that already has a log ignores it, and no cluster restores a backup that one of its logs already continues.
   restoreFrom: ""
 
 export:

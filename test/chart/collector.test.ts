@@ -124,7 +124,11 @@ describe('the collector in the chart', () => {
 describe('the collector’s topics', () => {
   const topics = async (values: Values) =>
     fileOf(await collected(merged(withBareCollector(), values)), 'topics');
-  const keeping = (name: string, bytes: number) => ({ name, settings: { 'retention.bytes': String(bytes) } });
+  const LOG_TIME = { 'message.timestamp.type': 'LogAppendTime' };
+  const keeping = (name: string, bytes: number) => ({
+    name,
+    settings: { ...LOG_TIME, 'retention.bytes': String(bytes) },
+  });
 
   it('share half of a volume', async () => {
     const namespaceTopics = { a: 'teams', b: 'teams', c: 'pods' };
@@ -156,7 +160,9 @@ describe('the collector’s topics', () => {
   });
 
   it('leave the retention to a bucket', async () => {
-    assert.deepEqual(await topics({ bucket: { url: 's3://logs/a' } }), [{ name: 'pods', settings: {} }]);
+    assert.deepEqual(await topics({ bucket: { url: 's3://logs/a' } }), [
+      { name: 'pods', settings: LOG_TIME },
+    ]);
   });
 
   it('keep what logger.topics declares for them', async () => {
@@ -165,8 +171,8 @@ describe('the collector’s topics', () => {
     assert.deepEqual(await topics({ logger, collector: { namespaceTopics: { a: 'a', b: 'b', c: 'c' } } }), [
       'orders',
       keeping('a', GiB),
-      own,
-      { name: 'pods', settings: { 'retention.ms': '7d', 'retention.bytes': String(GiB) } },
+      { name: 'b', settings: { ...LOG_TIME, ...own.settings } },
+      { name: 'pods', settings: { ...LOG_TIME, 'retention.ms': '7d', 'retention.bytes': String(GiB) } },
       keeping('c', GiB),
     ]);
   });

@@ -119,6 +119,13 @@ describe('an upgrade of a running release', () => {
     ['logger.persistence.storageClass=fast', /logger\.persistence\.storageClass is "" and cannot/],
     ['consul.persistence.size=2Gi', /consul\.persistence\.size is 1Gi and cannot change in place/],
     ['consul.replicas=1', /consul\.replicas cannot go down from 3 to 1/],
+    ['peers.tls.secretName=own', /peers\.tls must change in all pods at once/],
+    ['consul.tls.secretName=own', /consul\.tls must change in all pods at once/],
+    [
+      'peers.tls.secretName=',
+      /peers\.tls must change in all pods at once/,
+      { peers: { tls: { secretName: 'own' } } },
+    ],
     ['secrets.generate=false', /peers\.tls must change in all pods at once/],
     ['secrets.generate=false,peers.tls.secretName=x', /peers\.tls must change in all pods at once/, OPEN],
     ['secrets.generate=false,consul.tls.secretName=x', /consul\.tls must change in all pods at once/, OPEN],

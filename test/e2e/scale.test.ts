@@ -18,11 +18,7 @@ describe('the number of loggers, by Helm and by kubectl scale', () => {
     const version = await run('helm', ['version', '--template', '{{.Version}}']);
     console.log(`helm ${version}`);
     appliesOnServer = !version.startsWith('v3.');
-    // Open, because the last test secures it.
-    stack = await Stack.install({
-      secrets: { generate: false },
-      producer: { ...defaults.producer, rate: 2 },
-    });
+    stack = await Stack.install({ producer: { ...defaults.producer, rate: 2 } });
   });
   after(async () => {
     await stack?.[Symbol.asyncDispose]();

@@ -72,11 +72,18 @@ lock its clients out unannounced.
 {{- define "distributed-logger.checkAtOnce" -}}
 {{- $root := first . -}}
 {{- $pod := toJson (index . 1).spec.template -}}
+{{- $advice := "%s must change in all pods at once: delete the StatefulSets first, see docs/how-to/secure.md. The volumes remain" -}}
 {{- range include "distributed-logger.atOnce" $root | fromJsonArray -}}
 {{- if and (eq .role (last $)) (ne (contains .mark $pod) .isWanted) -}}
 {{- if $root.Values.secrets.generate }}{{ fail (include "distributed-logger.closingAdvice" (list $root $root.Release.Namespace)) }}{{ end -}}
-{{- fail (printf "%s must change in all pods at once: delete the StatefulSets first, see docs/how-to/secure.md. The volumes remain" .name) -}}
+{{- fail (printf $advice .name) -}}
 {{- end -}}
+{{- end -}}
+{{- /* A generated certificate has an authority of its own, so pods that have it trust no other. */ -}}
+{{- $isLogger := eq (last .) "logger" -}}
+{{- $generated := include "distributed-logger.generatedName" (list $root ($isLogger | ternary "peer-tls" "consul-tls")) -}}
+{{- if ne (contains (quote $generated) $pod) (eq $generated ($isLogger | ternary $root.Values.peers $root.Values.consul).tls.secretName) -}}
+{{- fail (printf $advice ($isLogger | ternary "peers.tls" "consul.tls")) -}}
 {{- end -}}
 {{- end -}}
 

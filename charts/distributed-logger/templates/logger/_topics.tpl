@@ -21,6 +21,12 @@ the pattern's limit is a default, which a larger one from before the pattern rep
 {{- $_ := set $collected .Values.collector.topic $main -}}
 {{- end -}}
 {{- end -}}
+{{- if .Values.collector.enabled -}}
+{{- range include "distributed-logger.collectorTopics" . | fromJsonArray -}}
+{{- /* Other new topics keep the timestamps of their producers. The pattern sets this for its main topic. */ -}}
+{{- if not (include "distributed-logger.isPerNamespace" (list $ .)) }}{{ $_ := set (get $collected .) "message.timestamp.type" "LogAppendTime" }}{{ end -}}
+{{- end -}}
+{{- end -}}
 {{- if .Values.api.audit }}{{ $_ := set $collected "__audit" (include "distributed-logger.auditTopicSettings" . | fromJson) }}{{ end -}}
 {{- $topics := list -}}
 {{- range .Values.logger.topics -}}

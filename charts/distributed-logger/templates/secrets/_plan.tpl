@@ -19,7 +19,12 @@ replaces $(POD_NAMESPACE) in the Job's arguments. */}}
 {{- $values := .Values -}}
 {{- $fullname := include "distributed-logger.fullname" . -}}
 {{- $_ := set . "generatedSecrets" list -}}
-{{- if .generatesTokens }}{{ include "distributed-logger.planTokens" . }}{{ end -}}
+{{- if .generatesTokens -}}
+{{- include "distributed-logger.planTokens" . -}}
+{{- else -}}
+{{- /* An open API ignores it, but programs can get it before the API is closed. */ -}}
+{{- include "distributed-logger.planSecret" (list . "app-token" dict (dict "kind" "token")) -}}
+{{- end -}}
 {{- $peers := list (printf "*.%s-headless.$(POD_NAMESPACE).svc" $fullname) -}}
 {{- /* The register of a release that ran without TLS has the short names, and so may DLOG_PEERS. */ -}}
 {{- range until (int $values.logger.maxReplicas) }}{{ $peers = append $peers (printf "%s-%d.%s-headless" $fullname . $fullname) }}{{ end -}}

@@ -1,5 +1,5 @@
 {{- include "distributed-logger.addDefaults" . -}}
-{{- if .generatedSecrets }}
+{{- if .Values.secrets.generate }}
 {{- $plan := dict "secrets" .generatedSecrets }}
 {{- if .generatesTokens }}
 {{- $_ := set $plan "directory" (dict "namespace" "$(POD_NAMESPACE)" "name" (include "distributed-logger.generatedName" (list . "api-tokens"))) }}

@@ -1,5 +1,5 @@
 {{- include "distributed-logger.addDefaults" . -}}
-{{- if .generatedSecrets }}
+{{- if .Values.secrets.generate }}
 {{- $account := printf "%s-secrets" (include "distributed-logger.fullname" .) }}
 {{- $byNamespace := dict }}
 {{- range .generatedSecrets }}{{ $_ := set $byNamespace .namespace (append (get $byNamespace .namespace | default list) .name) }}{{ end }}
