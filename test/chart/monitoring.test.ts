@@ -216,9 +216,9 @@ describe('k8s/monitoring', () => {
     const objects = manifests(text);
     for (const { metadata } of objects) assert.equal(metadata.namespace, undefined, metadata.name);
     const [[owner, { spec: pod }], ...others] = pods(objects);
-    assert.deepEqual([pod.containers.length, others], [3, []]);
+    assert.deepEqual([pod.containers.length, others], [4, []]);
     for (const container of pod.containers) {
-      assert.match(container.image, /:v?\d+\.\d+\.\d+$/, owner);
+      assert.match(container.image, /:v?\d+\.\d+\.\d+(-slim)?$/, owner);
       assert.equal(pod.securityContext?.runAsNonRoot, true, owner);
       assert.deepEqual(pod.securityContext?.seccompProfile, { type: 'RuntimeDefault' }, owner);
       assert.deepEqual(container.securityContext, {
@@ -258,8 +258,8 @@ describe('k8s/monitoring', () => {
         datasources: { url: string }[];
       }
     ).datasources;
-    assert.equal(source?.url, 'http://127.0.0.1:9090');
-    assert.ok(prometheus.args.includes('--web.listen-address=127.0.0.1:9090'));
+    assert.equal(source?.url, 'http://127.0.0.1:19090');
+    assert.ok(prometheus.args.includes('--web.listen-address=127.0.0.1:19090'));
   });
 
   for (const generate of [true, false])

@@ -55,8 +55,12 @@ export async function contentsOf(api: string, paths: readonly string[], headers 
     const answer = await fetch(`${api}/api/v1${path}`, { headers });
     const lines = (await answer.text()).split('\n').filter((line) => line !== '');
     // What a search reads depends on its index.
-    const rowOf = (line: string) =>
-      JSON.parse(line, (name, value) => (name === 'readBytes' ? undefined : value));
+    const stored = (name: string, value) => {
+      if (name === 'readBytes') return undefined;
+      // A group also lists the partitions for which it has stored no offset.
+      return Array.isArray(value) ? value.filter((item) => item?.committed !== false) : value;
+    };
+    const rowOf = (line: string) => JSON.parse(line, stored);
     contents[path] = { status: answer.status, rows: answer.ok ? lines.map(rowOf) : [] };
   }
   return contents;

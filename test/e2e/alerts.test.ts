@@ -18,7 +18,7 @@ import { rowsOf, send } from '../support/api.ts';
 import { startCli } from '../support/cli.ts';
 import { eventually, Namespace } from '../support/cluster.ts';
 import { S3_HOST as HOST } from '../support/kube-bucket.ts';
-import { loadImage } from '../support/kube-images.ts';
+import { loadGuardImage, loadImage } from '../support/kube-images.ts';
 import { blocksOf, runBlock } from '../support/kube-page.ts';
 import { installForPods } from '../support/kube-pods-install.ts';
 import { RECOVERY_MS, type Stack } from '../support/kube-stack.ts';
@@ -147,6 +147,7 @@ describe('alerts on a broken workload', { skip: HOST === '' && 'pods cannot reac
     await once(slack.listen(0, HOST), 'listening');
     cleanup.defer(() => slack.close().closeAllConnections());
     if (LAB) await loadAlertmanagerImage();
+    if (LAB) await loadGuardImage();
     const folder = cleanup.use(await mkdtempDisposable(join(tmpdir(), 'distributed-logger-alerts-')));
     const owner = { after: (end) => cleanup.defer(end) };
     outside = await startAlertmanager(owner, folder.path, { host: HOST, route: { group_interval: '10s' } });

@@ -108,7 +108,9 @@ describe('a cluster with a bucket', { skip: S3_HOST === '' && 'S3_HOST is not se
   step('after the manual’s takeover, the CronJob continues its table with the restored log', async () => {
     const { name } = await stack.agreedLeader();
     const words = ['bucket', 'export', url, '--cluster', NAME, '--format', 'parquet', '--to', `${url}/table`];
-    console.log(await stack.namespace.kubectl(['exec', name, '--', 'dlog', ...words, '--take-over', '--yes']));
+    console.log(
+      await stack.namespace.kubectl(['exec', name, '--', 'dlog', ...words, '--take-over', '--yes']),
+    );
     await assertExported('second');
   });
 });

@@ -216,7 +216,7 @@ const FAULTS: Faults = {
     command,
   ],
   'an erasure keeps the offset that it names': [COMMAND, 'through + 1', 'through', command],
-  'an erasure does not ask': [COMMAND, 'effects.length > 0', 'false', command],
+  'an erasure does not ask': [COMMAND, '\n  if (effects.length > 0)', '\n  if (false)', command],
 };
 
 export const ERASURE_MUTANTS = mutantsOf(FAULTS);
