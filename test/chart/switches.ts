@@ -258,6 +258,8 @@ export const SWITCHES: Readonly<Record<string, Switch>> = {
     line: 'DLOG_KUBERNETES_ACCESS: "true"',
     changes: [
       LOGGERS,
+      // Only in the namespace default, which the objects name from now on.
+      'StatefulSet/-consul',
       SETTINGS,
       'Role/-connect',
       'ClusterRoleBinding/default:-reviews',

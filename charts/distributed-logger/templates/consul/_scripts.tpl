@@ -46,7 +46,7 @@ while sleep 5 && kill -0 ${$}; do
   (
     {{- include "distributed-logger.consulIsReady" . | nindent 4 }}
   ) && continue
-  for url in {{ include "distributed-logger.consulUrls" (list . (eq .Release.Namespace "default" | ternary "$POD_NAMESPACE" .Release.Namespace)) | replace "," " " }}; do
+  for url in {{ include "distributed-logger.consulUrls" (list . (include "distributed-logger.knownNamespace" . | default "$POD_NAMESPACE")) | replace "," " " }}; do
     case $url in *"//$HOSTNAME."*) continue; esac
     peer=`agent {{ if .Values.consul.tls.secretName }}--cacert /secrets/tls/ca.crt {{ end }}--write-out ' %{remote_ip}' "$url/v1/agent/self"` || continue
     case $peer in
