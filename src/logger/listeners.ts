@@ -13,16 +13,19 @@ const isInPod = ({ podIp }: LoggerConfig): boolean => podIp !== '';
 export function withListenHosts(config: LoggerConfig): LoggerConfig {
   const closesApi = config.apiHost === '' && !needsTokens(config) && !isInPod(config);
   const closesPeers = config.peerHost === '' && config.peerTlsCertFile === '' && !isInPod(config);
-  const hostOf = (given: string, isClosed: boolean): string => {
-    if (isClosed) return loopback();
-    return given === '::' ? ALL : given;
-  };
-  const apiHost = hostOf(config.apiHost, closesApi);
-  const peerHost = hostOf(config.peerHost, closesPeers);
-  const hasRemotePeers = [config.peerAddress, ...config.peers.map(({ peer }) => peer)].some(isRemote);
-  const hasRemoteClients =
-    (config.apiUrl !== null && !isLoopback(new URL(config.apiUrl).hostname)) ||
-    [config.kafkaAdvertised, config.kafkaOutsideAdvertised].some(isRemote);
+  const apiNames = [
+    ...(config.apiUrl === null ? [] : [new URL(config.apiUrl).hostname]),
+    ...hostsIn([config.kafkaAdvertised, config.kafkaOutsideAdvertised]),
+  ];
+  const ownPeer = config.peers.find(({ id }) => id === config.id)?.peer ?? null;
+  const apiHost = closesApi ? loopbackAmong(apiNames) : opened(config.apiHost);
+  const peerHost = closesPeers
+    ? loopbackAmong(hostsIn([config.peerAddress, ownPeer]))
+    : opened(config.peerHost);
+  const hasRemotePeers = hostsIn([config.peerAddress, ...config.peers.map(({ peer }) => peer)]).some(
+    isRemote,
+  );
+  const hasRemoteClients = apiNames.some(isRemote);
   const problems: string[] = [];
   if (closesApi && (hasRemoteClients || hasRemotePeers || !isLoopback(peerHost)))
     problems.push(closedPort('DLOG_API_HOST', 'tokens', 'DLOG_API_TOKENS_DIR'));
@@ -32,9 +35,17 @@ export function withListenHosts(config: LoggerConfig): LoggerConfig {
   return { ...config, apiHost, peerHost };
 }
 
-function isRemote(address: string | null): boolean {
-  const host = parseHostPort(address?.replaceAll('{ordinal}', '0') ?? '')?.host;
-  return host !== undefined && !isLoopback(host);
+const opened = (host: string): string => (host === '::' ? ALL : host);
+
+const hostsIn = (addresses: readonly (string | null)[]): string[] =>
+  addresses.flatMap((address) => parseHostPort(address?.replaceAll('{ordinal}', '0') ?? '')?.host ?? []);
+
+const isRemote = (host: string): boolean => !isLoopback(host) && !host.endsWith('.localhost');
+
+/** A machine has several loopback addresses, such as ::1 and 127.0.0.2, and others connect to the one that the logger advertises. */
+function loopbackAmong(advertised: readonly string[]): string {
+  const address = advertised.find((host) => host !== 'localhost' && isLoopback(host));
+  return address?.replace(/^\[|\]$/g, '') ?? loopback();
 }
 
 const closedPort = (variable: string, protection: string, setting: string): string =>

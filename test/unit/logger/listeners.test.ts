@@ -34,10 +34,19 @@ test('a port that authenticates nobody listens only on this machine', () => {
   const local = {
     DLOG_PEERS: 'a=127.0.0.1:9090,b=[::1]:9091',
     DLOG_PEER_ADDRESS: 'localhost:9090',
-    DLOG_API_URL: 'http://[::1]:8080',
+    DLOG_API_URL: 'http://a.localhost:8080',
     DLOG_KAFKA_ADVERTISED: '127.0.0.1:909{ordinal}',
   };
-  assert.deepEqual(hostsOf(local), [LOCAL, LOCAL]);
+  assert.deepEqual(hostsOf(local), ['127.0.0.1', '127.0.0.1']);
+});
+
+test('a closed port listens on the loopback address that the logger advertises', () => {
+  assert.deepEqual(hostsOf({ DLOG_API_URL: 'http://[::1]:8080' }), ['::1', LOCAL]);
+  assert.deepEqual(hostsOf({ DLOG_KAFKA_ADVERTISED: '127.0.0.2:9092' }), ['127.0.0.2', LOCAL]);
+  assert.deepEqual(hostsOf({ DLOG_PEER_ADDRESS: '[::1]:9090' }), [LOCAL, '::1']);
+  assert.deepEqual(hostsOf({ DLOG_PEERS: 'b=127.0.0.3:9090,a=127.0.0.2:9090' }), [LOCAL, '127.0.0.2']);
+  assert.deepEqual(hostsOf({ DLOG_API_URL: 'http://localhost:8080' }), [LOCAL, LOCAL]);
+  assert.deepEqual(hostsOf({ ...TOKENS, DLOG_API_URL: 'http://[::1]:8080' }), ['', LOCAL]);
 });
 
 test('a named address and a pod open the ports', () => {
