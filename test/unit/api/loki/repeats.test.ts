@@ -4,8 +4,10 @@ import { test } from 'node:test';
 import { plainBatches, recordsOf } from '../../../../src/batch/index.ts';
 import { LoggerError } from '../../../../src/errors.ts';
 import { LIMITS, send, startApi, until } from '../../../support/api.ts';
+import { requestOf, setUp as setUpCollector } from '../../../support/collector-requests.ts';
 import { field } from '../../../support/ingest.ts';
 import { ask, nanos, protobufEntry, push, snappy } from '../../../support/loki.ts';
+import { BEGAN_MS } from '../../../support/test-logger.ts';
 
 const streamOf = (lines: string[], time = nanos(1), stream = { app: 'web' }) => [
   { stream, values: lines.map((line) => [time, line]) },
@@ -147,4 +149,21 @@ test('a push is stored if its first attempt was refused, or its records were del
   await send(`${api.url}/api/v1/topics/app/records?below=1`, { method: 'DELETE' });
   assert.equal(await post(streamOf(['a'])), 204);
   assert.deepEqual(await stored(), ['a']);
+});
+
+test("a push to a busy topic leaves a new leader able to recognize a collector's late request", async (t) => {
+  const { api, post, store, failOver } = await setUpCollector(t, 'line');
+  const late = requestOf([{ text: 'first' }]);
+  await post(late);
+  await store([{ text: 'second' }]);
+  // More than a new leader reads in search of receipts.
+  const records = Array(Math.floor(2 ** 21 / LIMITS.recordBytes)).fill('x'.repeat(LIMITS.recordBytes));
+  for (let count = 0; count < 36; count += 1) {
+    const sent = { body: JSON.stringify(records), headers: { 'content-type': 'application/json' } };
+    assert.equal((await send(`${api.url}/api/v1/log`, sent)).status, 200);
+  }
+  await failOver();
+  assert.equal((await push(api.url, streamOf(['a'], `${BEGAN_MS}000000`))).status, 204);
+  assert.equal(await post(late), 200);
+  assert.equal(api.service.topics.named('pods').partition(0).offsets.commit, 2);
 });
