@@ -1,12 +1,12 @@
 // Decides which lines of one container are collected, and makes them the entries of a request: filtered, masked, and with their pod.
 import { type Entry, encodeAttribute, encodeResource, piecesOf } from '../shipping/otlp.ts';
+import { OPT_OUT, type PodAttributes } from '../shipping/pod-source.ts';
 import { noticeOf } from '../shipping/rejections.ts';
 import type { Address } from '../shipping/sender.ts';
 import { matchesAny, type Settings, type TopicSettings } from '../shipping/settings.ts';
 import type { Listener } from './container.ts';
 import { STDERR, STDOUT, type Stream } from './format.ts';
 import type { Line, Time } from './line.ts';
-import { OPT_OUT, type PodAttributes } from './pods.ts';
 import type { Loss } from './rotations.ts';
 
 /** What the path NAMESPACE_POD_UID/CONTAINER/RESTARTS.log says. */

@@ -17,6 +17,7 @@ import { EMBEDDED_MUTANTS } from './embedded.ts';
 import { ERASURE_MUTANTS } from './erasure.ts';
 import { EXPIRY_MUTANTS } from './expiry.ts';
 import { KEEPING_MUTANTS } from './keeping.ts';
+import { LOG_FILE_MUTANTS } from './log-files.ts';
 import { MERGED_DAYS_MUTANTS } from './merged-days.ts';
 import { MERGING_MUTANTS } from './merging.ts';
 import { OWNER_MUTANTS } from './owners.ts';
@@ -35,6 +36,7 @@ import { SCRUB_MUTANTS } from './scrub.ts';
 import { INDEX_MUTANTS } from './search-index.ts';
 import { SERVICE_MUTANTS } from './service.ts';
 import { SEVERAL_TOPICS_MUTANTS } from './several-topics.ts';
+import { SHIPPING_MUTANTS } from './shipping.ts';
 import { SOCKET_MUTANTS } from './sockets.ts';
 import { SPACE_MUTANTS } from './space.ts';
 import { STALL_MUTANTS } from './stalls.ts';
@@ -438,6 +440,8 @@ export const SOURCE_MUTANTS: Readonly<Record<string, SourceMutant>> = {
   ...COVERAGE_MUTANTS,
   ...WIRING_MUTANTS,
   ...COLLECTOR_MUTANTS,
+  ...LOG_FILE_MUTANTS,
+  ...SHIPPING_MUTANTS,
   ...ACCESS_MUTANTS,
   ...OWNER_MUTANTS,
   ...EXPIRY_MUTANTS,

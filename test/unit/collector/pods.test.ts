@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { attributesOf, Pods } from '../../../src/collector/pods.ts';
+import { Pods } from '../../../src/collector/pods.ts';
+import { attributesOf } from '../../../src/shipping/pod-source.ts';
 import { pod } from '../../support/kube-objects.ts';
 
 const CREATED = '2026-01-31T12:00:00Z';

@@ -1,0 +1,9 @@
+// Applies collector.excludeLines.
+import type { Policy } from './source.ts';
+
+export async function matcherOf(sources: readonly string[]): Promise<Policy['isExcluded']> {
+  if (sources.length === 0) return () => false;
+  const { Expression } = await import('../regexp/expression.ts');
+  const expressions = sources.map((source) => new Expression(source));
+  return (text) => expressions.some((expression) => expression.test(text));
+}
