@@ -33,7 +33,7 @@ needs_mount_namespace() { ! is_at_least "$kubernetes_version" 1.30; }
 start_node() {
   local n=$1 name=node-$1 folder=$state/node-$1
   local enter=(nsenter --net="/run/netns/lab-node-$n" --) new_mounts=() same_mounts=()
-  mkdir -p "$folder/cni" "$folder/kubelet" "$folder/pods" /var/log/pods
+  mkdir -p "$folder/cni" "$folder/kubelet" "$folder/manifests" "$folder/pods" /var/log/pods
   [ -f "$pki/$name.crt" ] || make_certificate "$name" "/O=system:nodes/CN=system:node:$name"
   make_kubeconfig "$folder/kubeconfig" "$name"
   make_control_group "$n"
@@ -128,6 +128,7 @@ containerRuntimeEndpoint: unix://$folder/containerd.sock
 tlsCertFile: $pki/$name.crt
 tlsPrivateKeyFile: $pki/$name.key
 resolvConf: $state/resolv.conf
+staticPodPath: $folder/manifests
 imageGCHighThresholdPercent: 100
 evictionHard: {memory.available: 100Mi}
 YAML
