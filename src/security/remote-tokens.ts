@@ -4,7 +4,8 @@ import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { CLUSTER_NAME } from '../contract/rbac.ts';
 import { messageOf } from '../errors.ts';
-import { digestOf, filesIn, linesOf, MAX_TOKENS, type RemoteTokens } from './tokens.ts';
+import { linesOf } from './token-file.ts';
+import { digestOf, filesIn, MAX_TOKENS, type RemoteTokens } from './tokens.ts';
 
 /** Errors of the process, which say nothing about a file. */
 const SHORTAGES: readonly unknown[] = ['EMFILE', 'ENFILE', 'ENOMEM'];

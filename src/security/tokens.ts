@@ -9,15 +9,9 @@ import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { remoteTopicOf } from '../contract/rbac.ts';
 import { type AccessRole, type Grant, limitsIn, Permissions, ROLES } from './permissions.ts';
+import { linesOf, MAX_FILE_BYTES, MAX_SENT_CHARS } from './token-file.ts';
 
 export const MAX_TOKENS = 256;
-const MAX_FILE_BYTES = 64 * 1024;
-/** The syntax of RFC 6750, 2.1. The minimum length prevents guessing. */
-const TOKEN = /^[A-Za-z0-9\-._~+/]+=*$/;
-const MIN_TOKEN_CHARS = 16;
-const MAX_TOKEN_CHARS = 1024;
-/** A client may also send the token of a ServiceAccount. */
-const MAX_SENT_CHARS = 8000;
 const FILE_ROLES = [...ROLES, 'proxy'] as const;
 
 /** Where a proxy names its user. Each token has its own fields, because a proxy passes on those that it does not set itself. */
@@ -160,32 +154,6 @@ function proxyIn(words: readonly string[]): { readonly proxy: ProxyHeaders } | s
   if (user === undefined || !isEachKnown || !words.every((word) => PROXY_WORD.test(word)))
     return "a proxy's token is followed by user-header=…, and perhaps by groups-header=… and prefix=…";
   return { proxy: { user: user.toLowerCase(), groups: groups?.toLowerCase(), prefix: prefix ?? '' } };
-}
-
-/** `parse` reads the words after a token, or returns their problem. */
-export function linesOf<Rest extends object>(
-  file: string,
-  content: Buffer,
-  parse: (words: readonly string[]) => Rest | string,
-  maxChars = MAX_TOKEN_CHARS,
-): (Rest & { token: string })[] {
-  if (content.length > MAX_FILE_BYTES) throw new Error(`${file} is larger than ${MAX_FILE_BYTES} bytes`);
-  if (content.includes(0)) throw new Error(`${file} contains zero bytes, as UTF-16 does: save it as UTF-8`);
-  const tokens: (Rest & { token: string })[] = [];
-  for (const [index, line] of content.toString('utf8').split('\n').entries()) {
-    const [token = '', ...words] = line.trim().split(/\s+/);
-    if (token === '' || token.startsWith('#')) continue;
-    if (!TOKEN.test(token) || token.length < MIN_TOKEN_CHARS || token.length > maxChars)
-      throw new Error(
-        `${file}, line ${index + 1}: a token has ${MIN_TOKEN_CHARS} to ${maxChars} letters, digits and -._~+/`,
-      );
-    const rest = parse(words);
-    if (typeof rest === 'string') throw new Error(`${file}, line ${index + 1}: ${rest}`);
-    tokens.push({ token, ...rest });
-  }
-  // Probably the file is just being written: a role without tokens has no file.
-  if (tokens.length === 0) throw new Error(`${file} contains no token`);
-  return tokens;
 }
 
 /** Reads the token that a client sends, from a file with only this token. */

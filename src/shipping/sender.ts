@@ -1,12 +1,13 @@
 // Sends one request until a logger gives a final response. Any other response, such as a proxy's error page, only causes a retry.
 import { once } from 'node:events';
-import { readFileSync } from 'node:fs';
 import type { Agent, IncomingMessage } from 'node:http';
 import { setDefaultAutoSelectFamilyAttemptTimeout } from 'node:net';
+import type { Duplex } from 'node:stream';
 import { isCertificateError, messageOf } from '../errors.ts';
 import { DISTANT_ATTEMPT_TIMEOUT_MS } from '../lib/addresses.ts';
 import { backoffMs, pause } from '../lib/backoff.ts';
 import type { RateLimitedLog } from '../lib/rate-limited-log.ts';
+import { authorityIn, BadCredentials, tokenIn } from './credentials.ts';
 import type { ShippingMetrics } from './metrics.ts';
 import { messageIn, type Request, rejectedIn } from './otlp.ts';
 import type { Outcome } from './rejections.ts';
@@ -57,6 +58,7 @@ export class Sender {
     // For the whole process, because Node.js 24 connects to a proxy without the agent's options.
     setDefaultAutoSelectFamilyAttemptTimeout(DISTANT_ATTEMPT_TIMEOUT_MS);
     this.#agent = new Agent({ keepAlive: true, proxyEnv: { HTTP_PROXY: proxy, HTTPS_PROXY: proxy } });
+    reportConnections(this.#agent);
   }
 
   /** Whether the loggers have refused this topic's requests for so long that they are not merely slow. */
@@ -102,6 +104,7 @@ export class Sender {
         // One failure is usual: a failover, or an idle connection that the other side has just closed.
         if (failures > 1) warnings.warn(topic, { topic }, `the lines wait: ${this.#problemOf(error)}`);
         await pause(backoffMs(failures, BACKOFF), signal);
+        signal.throwIfAborted();
       }
     }
   }
@@ -116,14 +119,15 @@ export class Sender {
     // The files are read for each request, so that a changed Secret needs no restart.
     const headers = {
       ...this.#parts.headers,
-      ...(tokenFile && { authorization: `Bearer ${readFileSync(tokenFile, 'utf8').trim()}` }),
+      ...(tokenFile && { authorization: `Bearer ${tokenIn(tokenFile)}` }),
       'content-type': PROTOBUF,
       'content-encoding': 'zstd',
       'dlog-topic': address.topic,
       'dlog-sender': address.sender,
     };
-    const trust = caFile && { ca: readFileSync(caFile, 'utf8') };
-    const options = { method: 'POST', agent: this.#agent, headers, signal, ...trust };
+    const trust = caFile && { ca: authorityIn(caFile) };
+    const opened: Duplex[] = [];
+    const options = { method: 'POST', agent: this.#agent, headers, signal, opened, ...trust };
     const outgoing = this.#http.request(this.#url + (address.query ?? ''), options);
     // A request that is still waiting for a proxy's tunnel emits no error when it is destroyed.
     const late = Promise.withResolvers<never>();
@@ -137,8 +141,9 @@ export class Sender {
       const responded = once(outgoing.end(body), 'response').then(([response]) => outcomeOf(response));
       return await Promise.race([responded, late.promise]);
     } catch (error) {
-      // The Service may route a new connection to another logger.
       outgoing.destroy();
+      // The Service may route a new connection to another logger. After a whole response, the line above leaves the connection open.
+      for (const socket of [outgoing.socket, ...opened]) socket?.destroy();
       throw error;
     } finally {
       clearTimeout(timer);
@@ -147,12 +152,26 @@ export class Sender {
 
   #problemOf(error: unknown): string {
     if (error instanceof Refusal) return `${this.#url} ${error.message}`;
-    const { code = '', path } = error as NodeJS.ErrnoException;
-    if (path !== undefined) return `${messageOf(error)}: check collector.tokenSecret and collector.caSecret`;
-    return isCertificateError(code)
-      ? `bad-certificate: ${this.#url}: ${messageOf(error)}: check collector.caSecret and collector.endpoint`
-      : `unreachable: ${this.#url}: ${messageOf(error)}: check the loggers, collector.endpoint and the network`;
+    if (error instanceof BadCredentials) return error.message;
+    const { code = '' } = error as NodeJS.ErrnoException;
+    if (isCertificateError(code))
+      return `bad-certificate: ${this.#url}: ${messageOf(error)}: check collector.caSecret and collector.endpoint`;
+    const proxy = this.#parts.settings.proxy && ', collector.proxy';
+    return `unreachable: ${this.#url}: ${messageOf(error)}: check the loggers, collector.endpoint${proxy} and the network`;
   }
+}
+
+/**
+ * Adds each new connection to the option `opened` of its request. Node.js 24.24 gives a request no socket until a proxy's tunnel is
+ * established, and leaves that socket open if the proxy refuses or ignores the CONNECT (createConnection in lib/https.js).
+ */
+function reportConnections(agent: Agent): void {
+  const connect = agent.createConnection.bind(agent);
+  agent.createConnection = (options, callback) => {
+    const socket = connect(options, callback);
+    if (socket) (options as { opened?: Duplex[] }).opened?.push(socket);
+    return socket;
+  };
 }
 
 class Refusal extends Error {}

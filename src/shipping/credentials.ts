@@ -1,0 +1,25 @@
+// Reads the files of collector.tokenSecret and collector.caSecret.
+import { readFileSync } from 'node:fs';
+import { messageOf } from '../errors.ts';
+import { linesOf, MAX_SENT_CHARS } from '../security/token-file.ts';
+
+/** Its message names the chart's value, and never has a token. */
+export class BadCredentials extends Error {}
+
+function readAs<T>(value: string, read: () => T): T {
+  try {
+    return read();
+  } catch (error) {
+    throw new BadCredentials(`${messageOf(error)}: check ${value}`);
+  }
+}
+
+/** The first token. The Secret may be one that the loggers read too, with limits, or with a second token during a rotation. */
+export const tokenIn = (file: string): string | undefined =>
+  readAs(
+    'collector.tokenSecret',
+    () => linesOf(file, readFileSync(file), () => ({}), MAX_SENT_CHARS)[0]?.token,
+  );
+
+export const authorityIn = (file: string): string =>
+  readAs('collector.caSecret', () => readFileSync(file, 'utf8'));
