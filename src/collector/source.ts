@@ -1,4 +1,5 @@
 // Decides which lines of one container are collected, and makes them the entries of a request: filtered, masked, and with their pod.
+import type { Mask } from '../shipping/mask.ts';
 import { type Entry, encodeAttribute, encodeResource, piecesOf } from '../shipping/otlp.ts';
 import { OPT_OUT, type PodAttributes } from '../shipping/pod-source.ts';
 import { noticeOf } from '../shipping/rejections.ts';
@@ -33,7 +34,7 @@ export interface Policy {
   readonly nodeName: string;
   readonly podName: string;
   readonly isExcluded: (text: string) => boolean;
-  readonly mask: (text: string) => string;
+  readonly mask: Mask;
   readonly onLoss: (names: Names, loss: Loss) => void;
 }
 
@@ -65,6 +66,7 @@ export class Source implements Listener {
   readonly #add: (entry: Entry) => void;
   readonly #isSelected: boolean;
   readonly #isOwnLogger: boolean;
+  readonly #origin: Pick<Names, 'namespace' | 'pod' | 'container'>;
   #pod: PodAttributes | null = null;
   #resource: Uint8Array = new Uint8Array();
 
@@ -74,6 +76,7 @@ export class Source implements Listener {
     this.names = names;
     this.#policy = policy;
     this.#add = add;
+    this.#origin = { namespace: names.namespace, pod: names.pod, container: names.container };
     this.#isSelected = isSelected;
     this.#isOwnLogger =
       names.namespace === loggers.namespace && names.pod.replace(/-\d+$/, '') === loggers.name;
@@ -126,7 +129,9 @@ export class Source implements Listener {
 
   onRecord(stream: Stream, record: Line): void {
     if (!this.isCollected || this.#policy.isExcluded(record.text)) return;
-    for (const text of piecesOf(this.#policy.mask(record.text))) this.#addText(stream, record, text);
+    // The cut follows the mask, which would miss a secret in two pieces.
+    for (const text of piecesOf(this.#policy.mask(record.text, this.#origin)))
+      this.#addText(stream, record, text);
   }
 
   onLoss(loss: Loss, time: Time): void {

@@ -9,8 +9,11 @@
 //
 // In a JSON line, a line break is put before the closing quote of each string. It stops \S+ and .* there, so a match stays inside its string.
 import { messageOf } from '../errors.ts';
+import type { RateLimitedLog } from '../lib/rate-limited-log.ts';
 import { ConfigError } from '../lib/settings.ts';
+import type { ShippingMetrics } from './metrics.ts';
 import { type Budget, Pattern, type Replacer } from './pattern.ts';
+import { levelOfRecord } from './record-level.ts';
 import {
   FOLDER_IN_LIST,
   HARMLESS_NAMES,
@@ -27,7 +30,16 @@ import type { MaskSettings } from './settings.ts';
 
 /** Takes the place of a record that is too costly to search, since that may contain a secret. */
 export const UNSEARCHED = '*** (the whole record is masked, because searching it for secrets took too long)';
-const STEPS = { perRecord: 200_000, perChar: 100 } as const;
+/** The first two are for the presets and fields. */
+const STEPS = {
+  perRecord: 200_000,
+  perChar: 100,
+  /** For each character and each instruction of an own expression, which searches a record up to three times. */
+  perInstruction: 4,
+  /** These two bound all own expressions together, because the node's other lines wait during a container's turn. */
+  ownPerCharMax: 2000,
+  ownPerRecordMax: 50_000_000,
+} as const;
 
 const { raw } = String;
 
@@ -221,14 +233,28 @@ function presetOf(name: string): Preset {
   return preset;
 }
 
-/** Throws a ConfigError for bad settings. The function that it returns never throws. */
-export function createMask({ presets, fields, expressions }: MaskSettings): (text: string) => string {
+/** Never throws. `origin` names the record's container in a warning. */
+export type Mask = (text: string, origin?: object) => string;
+
+/** Where a record that is masked as a whole is reported. */
+export interface LossReports {
+  readonly metrics: Pick<ShippingMetrics, 'countLosses'>;
+  readonly warnings: Pick<RateLimitedLog, 'warn'>;
+}
+
+const LOSS_WARNING =
+  'log lines were lost: a record was masked as a whole, because searching it for secrets took too long. Simplify collector.mask.expressions, or make the record shorter';
+
+/** Throws a ConfigError for bad settings. */
+export function createMask({ presets, fields, expressions }: MaskSettings, reports?: LossReports): Mask {
   const finding = findingRules([...new Set(presets)].map(presetOf), fields);
   const own = expressions.map(expressionRule);
   if (finding.length === 0 && own.length === 0) return (text) => text;
   const keys = combined(finding.map(({ key }) => key));
   const judging = presets.length > 0 ? [...PRESET_RULES, ...MEMBER_RULES] : MEMBER_RULES;
   const ownWithQuote = own.filter(({ source }) => source.includes('"'));
+  const instructions = own.reduce((sum, { pattern }) => sum + (pattern?.instructions ?? 0), 0);
+  const ownPerChar = Math.min(STEPS.perInstruction * instructions, STEPS.ownPerCharMax);
 
   function mask(original: string, budget: Budget): string {
     let text = keys.some((key) => key.test(original)) ? apply(finding, original, budget) : original;
@@ -245,11 +271,16 @@ export function createMask({ presets, fields, expressions }: MaskSettings): (tex
     return wasJson ? asJson(apply(ownWithQuote, text.replaceAll('\n"', '"'), budget), budget) : text;
   }
 
-  return (text) => {
+  return (text, origin) => {
+    const ownSteps = Math.min(ownPerChar * text.length, STEPS.ownPerRecordMax);
     try {
-      return mask(text, { steps: (STEPS.perRecord + STEPS.perChar * text.length) * (1 + own.length / 10) });
+      return mask(text, { steps: STEPS.perRecord + STEPS.perChar * text.length + ownSteps });
     } catch {
-      return UNSEARCHED;
+      reports?.metrics.countLosses('masked');
+      reports?.warnings.warn('', { ...origin, bytes: Buffer.byteLength(text) }, LOSS_WARNING);
+      // Searches and alerts must still find an error. A level is one of six names, so it reveals none of the text.
+      const level = levelOfRecord(text);
+      return level === null ? UNSEARCHED : JSON.stringify({ level, msg: UNSEARCHED });
     }
   };
 }

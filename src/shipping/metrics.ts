@@ -4,7 +4,7 @@ import { Counter, Gauge, Registry } from 'prom-client';
 import type { Settings } from './settings.ts';
 
 /** Why log lines were lost. */
-export const LOSS_REASONS = ['backlog', 'deleted', 'damaged', 'rejected'] as const;
+export const LOSS_REASONS = ['backlog', 'deleted', 'damaged', 'rejected', 'masked'] as const;
 export type LossReason = (typeof LOSS_REASONS)[number];
 
 /** What only a node's collector has. */
@@ -66,7 +66,19 @@ export function createMetrics(settings: Pick<Settings, 'topics' | 'queueBytes'>,
   }
   for (const reason of LOSS_REASONS) losses.labels(reason).inc(0);
   gauge('otelcol_process_memory_rss', 'Resident memory, in bytes', () => process.memoryUsage.rss());
+  /** By expression. Plain numbers, because a counter with labels is too slow for each line of a flood. */
+  const excluded = new Map<string, { lines: number }>();
   if (backlog !== undefined) {
+    new Counter({
+      name: 'distributed_logger_collector_excluded_lines_total',
+      help: 'Lines that an expression of collector.excludeLines has dropped. Joined lines count as one, and only for the first expression that matches',
+      labelNames: ['expression'],
+      registers,
+      collect() {
+        this.reset();
+        for (const [expression, { lines }] of excluded) this.inc({ expression }, lines);
+      },
+    });
     gauge('otelcol_fileconsumer_reading_files', 'Containers with an unread backlog', backlog.containers);
     queueGauge('otelcol_exporter_queue_size', 'Bytes in the queue, before compression', backlog.queuedBytes);
     queueGauge(
@@ -80,6 +92,12 @@ export function createMetrics(settings: Pick<Settings, 'topics' | 'queueBytes'>,
     countSent: (topic: string, records: number): void => sent.labels(exporterOf(topic)).inc(records),
     countFailed: (topic: string, records: number): void => failed.labels(exporterOf(topic)).inc(records),
     countLosses: (reason: LossReason, count = 1): void => losses.labels(reason).inc(count),
+    /** The caller adds to the result. */
+    excludedBy(expression: string): { lines: number } {
+      const dropped = excluded.get(expression) ?? { lines: 0 };
+      excluded.set(expression, dropped);
+      return dropped;
+    },
     scrape: async () => ({ contentType: registry.contentType, body: await registry.metrics() }),
   };
 }

@@ -3,6 +3,7 @@
 // for the whole text at which positions each branch has been tried.
 import { RE2JS } from 're2js';
 import { ASCII, type Instruction, OP, type Program } from '../regexp/program.ts';
+import { type Sign, signOf } from './signs.ts';
 
 const CAPTURE = 3;
 const AT = { lineStart: 1, lineEnd: 2, start: 4, end: 8, wordEdge: 16, noWordEdge: 32 } as const;
@@ -87,17 +88,21 @@ function firstCharactersOf({ inst, start }: Program): Characters | null {
 export type Replacer = (group: (index: 0 | 1 | 2) => string) => string;
 
 export class Pattern {
+  readonly instructions: number;
   /** Four numbers for each instruction: its operation, the next instruction, its argument, and for a branch its bit in `tried`. */
   readonly #code: Int32Array;
   readonly #characters: readonly (Characters | null)[];
   readonly #start: number;
   readonly #first: Characters | null;
+  readonly #sign: Sign | null;
   readonly #wordsPerPosition: number;
   /** The start and the end of the match and of two groups. */
   readonly #edges = new Int32Array(6);
   #origin = 0;
   /** The last position that has bits in `tried`. */
   #furthest = -1;
+  /** Where the sign was last found in the current text. */
+  #signAt = -1;
 
   /** Throws the syntax errors of re2js. */
   constructor(source: string) {
@@ -107,7 +112,9 @@ export class Pattern {
       program.inst.flatMap(({ op, out, arg }) => [op, out, arg, op <= OP.altMatch ? branches++ : 0]),
     );
     this.#characters = program.inst.map((one) => (one.op >= OP.rune ? charactersOf(one) : null));
+    this.instructions = program.inst.length;
     this.#start = program.start;
+    this.#sign = signOf(program);
     this.#first = firstCharactersOf(program);
     this.#wordsPerPosition = Math.ceil(branches / 32);
   }
@@ -118,6 +125,7 @@ export class Pattern {
     const group = (index: number): string => text.slice(edges[2 * index], edges[2 * index + 1]);
     let result = '';
     let lastEnd = -1;
+    this.#signAt = -1;
     try {
       for (let at = this.#skip(text, 0); at <= text.length; at = this.#skip(text, at)) {
         const end = this.#matchAt(text, at, budget);
@@ -142,12 +150,20 @@ export class Pattern {
   #skip(text: string, from: number): number {
     const first = this.#first;
     if (first === null) return from;
-    for (let at = from; at < text.length; ) {
+    for (let at = this.#skipToSign(text, from); at < text.length; ) {
       const rune = text.codePointAt(at) as number;
       if (first.has(rune)) return at;
       at += widthOf(rune);
     }
     return text.length + 1;
+  }
+
+  #skipToSign(text: string, from: number): number {
+    const sign = this.#sign;
+    if (sign === null) return from;
+    if (this.#signAt < from) this.#signAt = text.indexOf(sign.text, from);
+    // A character takes up to two code units.
+    return this.#signAt < 0 ? text.length : Math.max(from, this.#signAt - 2 * sign.charsBefore);
   }
 
   #forget(origin: number): void {
@@ -159,10 +175,11 @@ export class Pattern {
 
   /** The end of the preferred match that begins at a position, or -1. */
   #matchAt(text: string, from: number, budget: Budget): number {
-    if (from > this.#furthest) this.#forget(from);
     const code = this.#code;
     const edges = this.#edges;
     const width = this.#wordsPerPosition;
+    // In a long word, each attempt overlaps the next. Forgetting then repeats some steps, but makes room.
+    if (from > this.#furthest || (from - this.#origin) * width > WORDS_MAX / 2) this.#forget(from);
     let next = this.#start;
     let at = from;
     let depth = 0;

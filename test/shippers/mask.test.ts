@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
+import { UNSEARCHED } from '../../src/shipping/mask.ts';
 import { sharedConsul } from '../support/consul.ts';
 import { eventually } from '../support/eventually.ts';
 import { SEED } from '../support/random.ts';
@@ -104,6 +105,19 @@ test('secrets are masked', async (t) => {
       assert.deepEqual([Object.keys(object), object.secret], [['text', 'secret', 'n'], '***'], line);
     }
   });
+});
+
+test('a record that is too costly to search keeps its level, and is reported as a loss', async (t) => {
+  const node = await setUp(t, consul().urls, { mask: { expressions: ['(?:a?){500}b'] } });
+  await node.write('shop_costly', written(`ERROR hunter2 ${'a'.repeat(200_000)}`));
+  node.start();
+  await node.stored('pods', 1);
+  const rows = await node.search('pods', 'level:error');
+  assert.deepEqual(
+    rows.map(({ value }) => JSON.parse(JSON.parse(value).message)),
+    [{ level: 'error', msg: UNSEARCHED }],
+  );
+  await node.logs('"pod":"costly","container":"app","bytes":200014,"msg":"log lines were lost');
 });
 
 test('a random value is masked, also if it begins like a harmless one', async (t) => {

@@ -41,6 +41,7 @@ const { expression } = fc.letrec<{ expression: string; atom: string }>((tie) => 
     fc.constantFrom(
       'a',
       'b',
+      ' ',
       '.',
       'é',
       '😀',
