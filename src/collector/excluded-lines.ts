@@ -1,13 +1,36 @@
 // Applies collector.excludeLines.
+import { messageOf } from '../errors.ts';
+import { ConfigError } from '../lib/settings.ts';
 import type { ShippingMetrics } from '../shipping/metrics.ts';
 import type { Policy } from './source.ts';
 
+const CLASS = String.raw`(?:\.\*)?\[\^?\]?(?:\[:\^?[a-z]+:\]|\\.|[^\]\\])*\]\+?(?:\.\*)?`;
+/** `[DEBUG]` looks like a tag, but matches each line with one of its letters. The chart's _checks.tpl has the same rule. */
+const ONLY_CLASSES = String.raw`^(?:\(\?[a-zA-Z]+\))?${CLASS}(?:\|${CLASS})*$`;
+
+/** Throws a ConfigError for bad expressions. */
 export async function matcherOf(
   sources: readonly string[],
-  _metrics?: ShippingMetrics,
+  metrics?: Pick<ShippingMetrics, 'excludedBy'>,
 ): Promise<Policy['isExcluded']> {
   if (sources.length === 0) return () => false;
   const { Expression } = await import('../regexp/expression.ts');
-  const expressions = sources.map((source) => new Expression(source));
-  return (text) => expressions.some((expression) => expression.test(text));
+  const onlyClasses = new Expression(ONLY_CLASSES);
+  const rules = sources.map((source) => {
+    if (onlyClasses.test(source)) throw new ConfigError([classProblemOf(source)]);
+    try {
+      return { expression: new Expression(source), dropped: metrics?.excludedBy(source) ?? { lines: 0 } };
+    } catch (error) {
+      throw new ConfigError([`collector.excludeLines must be RE2 expressions: ${messageOf(error)}`]);
+    }
+  });
+  return (text) => {
+    const rule = rules.find(({ expression }) => expression.test(text));
+    if (rule !== undefined) rule.dropped.lines += 1;
+    return rule !== undefined;
+  };
 }
+
+const classProblemOf = (source: string): string =>
+  `collector.excludeLines: '${source}' is only a character class, so it would drop every line that has one of its characters. ` +
+  `To match the brackets, write '${source.replaceAll(/\\?([[\]])/g, '\\$1')}'. If you mean the class, write '(${source})'`;

@@ -5,6 +5,7 @@ import { describe, it } from 'node:test';
 import { RE2JS } from 're2js';
 import { parse } from 'yaml';
 import type { Settings } from '../../src/shipping/settings.ts';
+import { adviceFor, MORE_THAN_CLASSES, ONLY_CLASSES } from '../support/excluded-lines.ts';
 import { get, onlyContainer } from '../support/manifests.ts';
 import { chartDirectory, conformityProblems, render, renderText, runHelm } from '../support/tools.ts';
 import { merged, OPEN, type Values } from '../support/values.ts';
@@ -147,6 +148,13 @@ describe('the collector’s regular expressions', () => {
     merged(pods, { collector: { excludeLines: [expression] } }),
     merged(pods, { collector: { mask: { expressions: [expression] } } }),
   ];
+
+  it('may not exclude lines by a character class alone', async () => {
+    const excluding = (excludeLines) => render({ values: merged(pods, { collector: { excludeLines } }) });
+    for (const [source, spelling] of ONLY_CLASSES)
+      await assert.rejects(excluding(['healthz', source]), adviceFor(source, spelling));
+    await excluding(MORE_THAN_CLASSES);
+  });
 
   it('pass if the collector can compile them', async () => {
     const expression = String.raw`(?P<a>\pL)(?P<b>\P{Nd})<a>C:\\pin\(?P<a>\Q\p{Letter}\E\p{Han}[\p{^Greek}]\p{Any}`;

@@ -262,9 +262,10 @@ describe('the built-in collector', () => {
       '\tat a.B(B.java:1)',
       'last',
     ]);
-    await node.collector();
+    const collector = await node.collector();
     const expected = ['GET /healthz 500', 'GET /healthz 200\n\tat a.B(B.java:1)', 'last'];
     assert.deepEqual(textsOf(await node.storedUpTo('last')), expected);
+    assert.deepEqual(await collector.samples('distributed_logger_collector_excluded_lines_total'), [1]);
   });
 
   test('stores a notice for a record above the loggers’ limit, also if that makes the request too large', async (t) => {

@@ -39,6 +39,11 @@
 {{- if and (mustRegexMatch . "") (has "" (regexFindAll . "\ufdd0" 1)) -}}
 {{- fail (printf "collector.excludeLines: %q matches the empty text inside a line, so it would drop every line" .) -}}
 {{- end -}}
+{{- /* [DEBUG] looks like a tag. src/collector/excluded-lines.ts has the same rule. */ -}}
+{{- $class := `(?:\.\*)?\[\^?\]?(?:\[:\^?[a-z]+:\]|\\.|[^\]\\])*\]\+?(?:\.\*)?` -}}
+{{- if regexMatch (printf `^(?:\(\?[a-zA-Z]+\))?%s(?:\|%s)*$` $class $class) . -}}
+{{- fail (printf "collector.excludeLines: '%s' is only a character class, so it would drop every line that has one of its characters. To match the brackets, write '%s'. If you mean the class, write '(%s)'" . (regexReplaceAll `\\?([\[\]])` . `\${1}`) .) -}}
+{{- end -}}
 {{- include "distributed-logger.checkRe2js" (list "collector.excludeLines" .) -}}
 {{- end -}}
 {{- end -}}
