@@ -1,6 +1,6 @@
 // What the Kubernetes API says about the pods of this node: their labels, their workloads, and whether they have opted out.
 import type { V1Pod } from '@kubernetes/client-node';
-import type { Change } from '../kubernetes/index.ts';
+import type { News } from '../kubernetes/index.ts';
 import { attributesOf, directoryOf, type PodAttributes } from '../shipping/pod-source.ts';
 
 /** The files of a deleted pod may be found after its deletion is seen. */
@@ -21,7 +21,7 @@ export class Pods {
   }
 
   /** Takes what `changesOf` yields. */
-  note([changes, position, list]: [Change<V1Pod>[], string, number?], nowMs: number): void {
+  note([changes, position, list]: News<V1Pod>, nowMs: number): void {
     this.#list = list ?? this.#list;
     for (const { type, object } of changes) {
       const expiresMs = type === 'DELETED' ? nowMs + DELETED_KEPT_MS : Infinity;

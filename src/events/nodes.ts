@@ -1,6 +1,6 @@
 // Tells the central install which nodes of this remote cluster have a collector pod, so that it can report those that send nothing.
 import type { V1Pod } from '@kubernetes/client-node';
-import type { Change } from '../kubernetes/index.ts';
+import type { News } from '../kubernetes/index.ts';
 import { REMOTE_NODES_MAX } from '../limits.ts';
 import { encodeRequests, encodeResource } from '../shipping/otlp.ts';
 import type { Sender } from '../shipping/sender.ts';
@@ -29,7 +29,7 @@ export class CollectedNodes {
   }
 
   /** Takes what `changesOf` yields. */
-  note([changes, position, list]: [Change<V1Pod>[], string, number?]): void {
+  note([changes, position, list]: News<V1Pod>): void {
     this.#list = list ?? this.#list;
     for (const { type, object } of changes.filter((change) => this.#isCollector(change.object))) {
       const node = nodeOf(object);

@@ -80,9 +80,12 @@ export interface KubernetesCall {
 export class ApiServerError extends Error {
   override readonly name = 'ApiServerError';
   readonly status: number | null;
-  constructor(message: string, status: number | null, cause: unknown) {
+  /** 0 unless the API server has asked for a wait. It gives that in seconds, never as a date. */
+  readonly retryAfterMs: number;
+  constructor(message: string, status: number | null, cause: unknown, retryAfterSeconds?: unknown) {
     super(message, { cause });
     this.status = status;
+    this.retryAfterMs = Math.max(0, 1000 * Number(retryAfterSeconds) || 0);
   }
 }
 
@@ -305,14 +308,21 @@ export class ApiClient {
   ): Promise<T> {
     return this.#attempt(operation, what, signal, async (dispatcher, deadline) => {
       const { clientNode, kubeConfig, undici } = await this.loaded();
-      const { statusCode, body } = await undici.request(`${kubeConfig.getCurrentCluster()?.server}${path}`, {
+      const url = `${kubeConfig.getCurrentCluster()?.server}${path}`;
+      const { statusCode, headers, body } = await undici.request(url, {
         dispatcher,
         signal: deadline,
         method: object ? 'POST' : 'GET',
         headers: { 'content-type': 'application/json', ...(await this.credentials()) },
         body: object && JSON.stringify(object),
       });
-      if (statusCode >= 300) throw new clientNode.ApiException(statusCode, 'refused', await body.text(), {});
+      if (statusCode >= 300)
+        throw new clientNode.ApiException(
+          statusCode,
+          'refused',
+          await body.text(),
+          headers as Record<string, string>,
+        );
       return (isStream ? body : await body.json()) as T;
     });
   }
@@ -377,8 +387,13 @@ export class ApiClient {
       signal.throwIfAborted();
       if (error instanceof clientNode.ApiException) {
         ended('refused');
-        const { code, body } = error;
-        throw new ApiServerError(`${what}: HTTP ${code}, ${statusMessage(body)}`, code, error);
+        const { code, body, headers } = error;
+        throw new ApiServerError(
+          `${what}: HTTP ${code}, ${statusMessage(body)}`,
+          code,
+          error,
+          headers['retry-after'],
+        );
       }
       ended('error');
       // The other connections may be dead too. Their calls may still end: one review that hangs must not fail the others.

@@ -1,18 +1,36 @@
 // Lists and watches all objects of a kind, with one page in memory at a time. The package's informer would keep them all.
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { KubernetesObject, V1ListMeta } from '@kubernetes/client-node';
+import type { KubernetesObject, V1ListMeta, V1Status } from '@kubernetes/client-node';
+import { backoffMs } from '../lib/backoff.ts';
 import { type ApiClient, ApiServerError } from './client.ts';
 
 const WATCH = 'watch=1&allowWatchBookmarks=1&timeoutSeconds=60';
 export const WATCH_DEADLINE_MS = 90_000;
-const RETRY_MS = 2000;
-/** The API server no longer has that resourceVersion, or not yet, as after a restore. */
-const UNKNOWN_VERSION: readonly unknown[] = [410, 504];
+/** A watch that lasted this long was ended by its timeout, and not by a restart of the API server. */
+const FULL_WATCH_MS = 55_000;
+/** A shorter watch counts as a failure, however it ends. */
+const SHORT_WATCH_MS = 2000;
+const BACKOFF = { firstMs: 500, maxMs: 10_000 };
+const RETRY_AFTER_MAX_MS = 5 * 60_000;
+/** The API server no longer has that resourceVersion. */
+const HTTP_GONE = 410;
+const CLOCK = { now: () => performance.now(), sleep: (ms: number): Promise<void> => sleep(ms) };
 const { signal } = new AbortController();
 
 /** `type` is that of a watch, or OLD for a listed object that has not changed since the position. */
 export type Change<T> = { readonly type: string; readonly object: T };
+/** Why a watch could not continue. After `restored`, the cluster uses earlier versions again, so no listed object is OLD. */
+export type Gap = 'expired' | 'restored';
+/**
+ * `position` is where to continue after these changes. It is empty in the middle of a list. The pages of one list have its number, and
+ * the first page after a gap says so. Outside a list, no changes mean that nothing has happened until now.
+ */
+export type News<T> = [changes: Change<T>[], position: string, list?: number, gap?: Gap | undefined];
 type Page<T> = { readonly metadata: V1ListMeta & { continue?: string }; readonly items: T[] };
+
+class RestoredError extends Error {}
+
+const versionOf = ({ metadata }: KubernetesObject): string => metadata?.resourceVersion ?? '';
 
 /** The pages of a list. `get` sends a request with further parameters. `first` has those that only the first request may have. */
 export async function* paged<T>(get: (parameters: object) => Promise<Page<T>>, first = {}) {
@@ -32,9 +50,42 @@ export function pagesOf<T>(api: ApiClient, resource: string, labelSelector: stri
 }
 
 /**
- * Yields the objects as they were at the resourceVersion `saved`, and then each change. If Kubernetes has forgotten that history, it
- * yields the present objects. Each batch has the position from which to continue after it, which is empty in the middle of a list.
- * The pages of one list have its number. `fieldSelector` is for a few objects among many, such as the pods of one node.
+ * Throws if the cluster has not reached this position, as after a restore of etcd. The API server accepts a watch from there, and sends
+ * it nothing. Any list has the present version, and that of one namespace costs little.
+ */
+async function checkPosition(api: ApiClient, resource: string, position: string): Promise<void> {
+  const path = `/api/v1/namespaces/default/${resource}?limit=1`;
+  const present = versionOf(await api.send('list', path, null, signal));
+  if (BigInt(present) < BigInt(position))
+    throw new RestoredError(
+      `the resource version went back from ${position} to ${present}, as after a restore of etcd`,
+    );
+}
+
+/** The changes in a watch's response, including bookmarks. No batch is empty. */
+async function* batchesOf<T>(body: AsyncIterable<Buffer>): AsyncGenerator<Change<T>[]> {
+  let [decoder, rest] = [new TextDecoder(), ''];
+  for await (const chunk of body) {
+    const lines = (rest + decoder.decode(chunk, { stream: true })).split('\n');
+    rest = lines.pop() ?? '';
+    const changes = lines.map((line) => JSON.parse(line) as Change<T>);
+    const failure = changes.at(-1)?.type === 'ERROR' ? changes.pop() : undefined;
+    if (changes.length > 0) yield changes;
+    if (failure === undefined) continue;
+    const { code = HTTP_GONE, details } = failure.object as V1Status;
+    throw new ApiServerError(`watch: ${lines.at(-1)}`, code, null, details?.retryAfterSeconds);
+  }
+}
+
+function waitMsAfter(error: unknown, failures: number): number {
+  const askedMs = error instanceof ApiServerError ? error.retryAfterMs : 0;
+  // The sum keeps the nodes that got the same Retry-After from returning together.
+  return Math.min(askedMs, RETRY_AFTER_MAX_MS) + backoffMs(failures, BACKOFF);
+}
+
+/**
+ * Yields the objects as they were at the resourceVersion `saved`, and then each change. If Kubernetes lacks that history, it yields the
+ * present objects. `fieldSelector` is for a few objects among many, such as the pods of one node.
  */
 export async function* changesOf<T extends KubernetesObject>(
   api: ApiClient,
@@ -42,39 +93,62 @@ export async function* changesOf<T extends KubernetesObject>(
   saved: string | undefined,
   onError: (error: unknown) => void,
   fieldSelector = '',
-): AsyncGenerator<[changes: Change<T>[], position: string, list?: number]> {
-  let lists = 0;
-  let position = saved ?? '';
+  clock = CLOCK,
+): AsyncGenerator<News<T>> {
   const fields = fieldSelector ? { fieldSelector } : {};
   // The API server's cache has an index by node, but it serves only version 0 before Kubernetes 1.31. etcd would read all pods.
   const present = fieldSelector ? { resourceVersion: '0' } : {};
-  let list: object | null = saved ? { resourceVersion: saved, resourceVersionMatch: 'Exact' } : present;
-  const versionOf = (object: T): string => object.metadata?.resourceVersion ?? '';
+  let position = saved ?? '';
+  let lists = 0;
+  let failures = 0;
+  let gap: Gap | undefined;
+  /** The parameters of the list that must precede the next watch. */
+  let due: object | null = saved ? { resourceVersion: saved, resourceVersionMatch: 'Exact' } : present;
   const typeOf = (object: T): string => (BigInt(versionOf(object)) > BigInt(position) ? 'MODIFIED' : 'OLD');
-  for (;;)
+
+  async function* list(parameters: object): AsyncGenerator<News<T>> {
+    lists += 1;
+    for await (const { items, metadata } of pagesOf<T>(api, resource, '', parameters, fields)) {
+      const changes = items.map((object) => ({ type: typeOf(object), object }));
+      if (!metadata.continue) position = metadata.resourceVersion ?? '';
+      yield [changes, metadata.continue ? '' : position, lists, gap];
+      gap = undefined;
+    }
+  }
+
+  async function* watch(): AsyncGenerator<News<T>> {
+    const from = position;
+    const path = `/api/v1/${resource}?${WATCH}&${new URLSearchParams({ resourceVersion: from, ...fields })}`;
+    const body = await api.send<AsyncIterable<Buffer>>('list', path, null, signal, { isStream: true });
+    const startMs = clock.now();
+    const hasLasted = (ms: number): boolean => clock.now() - startMs >= ms;
     try {
-      if (list) lists += 1;
-      for await (const { items, metadata } of list ? pagesOf<T>(api, resource, '', list, fields) : []) {
-        const changes = items.map((object) => ({ type: typeOf(object), object }));
-        if (!metadata.continue) position = metadata.resourceVersion ?? '';
-        yield [changes, metadata.continue ? '' : position, lists];
-      }
-      list = null;
-      const path = `/api/v1/${resource}?${WATCH}&${new URLSearchParams({ resourceVersion: position, ...fields })}`;
-      let [decoder, rest] = [new TextDecoder(), ''];
-      for await (const chunk of await api.send<AsyncIterable<Buffer>>('list', path, null, signal, {
-        isStream: true,
-      })) {
-        const lines = (rest + decoder.decode(chunk, { stream: true })).split('\n');
-        rest = lines.pop() ?? '';
-        const changes = lines.map((line) => JSON.parse(line) as Change<T>);
-        if (changes.at(-1)?.type === 'ERROR') throw new ApiServerError(`watch: ${lines.at(-1)}`, 410, null);
+      for await (const changes of batchesOf<T>(body)) {
         for (const { object } of changes) position = versionOf(object);
         yield [changes.filter(({ type }) => type !== 'BOOKMARK'), position];
       }
+    } finally {
+      if (hasLasted(SHORT_WATCH_MS)) failures = 0;
+    }
+    if (!hasLasted(SHORT_WATCH_MS)) throw new Error('the watch ended at once');
+    // Bookmarks move a healthy watch of pods, so the collectors need no further request.
+    if (position === from || !hasLasted(FULL_WATCH_MS)) await checkPosition(api, resource, position);
+    if (position === from) yield [[], position];
+  }
+
+  for (;;)
+    try {
+      if (position) await checkPosition(api, resource, position);
+      if (due) yield* list(due);
+      due = null;
+      for (;;) yield* watch();
     } catch (error) {
-      if (error instanceof ApiServerError && UNKNOWN_VERSION.includes(error.status)) list = present;
-      onError(error);
-      await sleep(RETRY_MS);
+      const isExpired = error instanceof ApiServerError && error.status === HTTP_GONE;
+      if (isExpired && position) [due, gap] = [present, 'expired'];
+      if (error instanceof RestoredError) [due, gap, position] = [present, 'restored', ''];
+      failures += 1;
+      // A watch of Events gets no bookmarks, so it expires whenever the cluster is quiet.
+      if (!isExpired || failures > 1) onError(error);
+      await clock.sleep(waitMsAfter(error, failures));
     }
 }
