@@ -3,6 +3,7 @@ import type { CoreV1Event, V1Pod } from '@kubernetes/client-node';
 import { LRUCache } from 'lru-cache';
 import { OWNERLESS_LABEL } from '../contract/pod-states.ts';
 import type { Change } from '../kubernetes/index.ts';
+import { type PodIdentity, identityOf as podIdentityOf } from '../shipping/pod-source.ts';
 
 /** The last Events of a pod follow its deletion. */
 const DELETED_KEPT_MS = 60_000;
@@ -28,19 +29,15 @@ const isStopped = ({ metadata, spec, status }: V1Pod, container: string): boolea
 
 /** By `NAMESPACE/NAME`. A pod whose deletion the watch has missed stays until Kubernetes' own limit of pods displaces it. */
 export const knownPods = () =>
-  new LRUCache<string, { pod: ReturnType<typeof identityOf>; failed: string[] }>({
+  new LRUCache<string, { pod: PodIdentity; failed: string[] }>({
     max: 150_000,
     ttlAutopurge: true,
   });
 
-/** What gives a line the source of its pod. */
-export function identityOf({ metadata, spec }: V1Pod) {
-  const { name, uid, labels, annotations, ownerReferences } = metadata ?? {};
-  const controller = ownerReferences?.find((one) => one.controller);
-  const owner = controller && { kind: controller.kind, name: controller.name };
-  const collect = annotations?.['distributed-logger/collect'];
-  const marked = owner ? labels : { ...labels, [OWNERLESS_LABEL]: '' };
-  return { name, uid, labels: marked, owner, collect, node: spec?.nodeName };
+/** The source of the pod's lines, and a mark if it has no owner. */
+export function identityOf(object: V1Pod): PodIdentity {
+  const pod = podIdentityOf(object);
+  return pod.owner ? pod : { ...pod, labels: { ...pod.labels, [OWNERLESS_LABEL]: '' } };
 }
 
 /** Remembers the pod, and returns the failures that it did not show before. */

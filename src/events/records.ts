@@ -2,6 +2,7 @@
 import type { CoreV1Event } from '@kubernetes/client-node';
 import { POD_STATE_LABEL } from '../contract/pod-states.ts';
 import { type Entry, encodeAttribute, encodeResource, piecesOf } from '../shipping/otlp.ts';
+import { sourceOf, workloadOf } from '../shipping/pod-source.ts';
 import { type Settings, type TopicSettings, topicOf } from '../shipping/settings.ts';
 import type { notePod, reportOf } from './pods.ts';
 import type { PodStates } from './states.ts';
@@ -23,10 +24,6 @@ interface Content {
 }
 
 const STREAM = [encodeAttribute('log.iostream', 'event')];
-const WORKLOAD_KINDS = ['Deployment', 'StatefulSet', 'DaemonSet', 'CronJob', 'Job'];
-/** A ReplicaSet and a Job have the name of their owner in theirs. */
-const DEPLOYMENT_IN_NAME = /^([^\n]+)-[4-9bcdf]{1,10}$/;
-const CRON_JOB_IN_NAME = /^([^\n]+)-(?:2[5-9]|3\d)\d{6}$/;
 const UTC_TIME = /^(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d)(?:\.(\d{1,9}))?Z$/;
 /** Stands for a missing part of a text. */
 const MISSING = '<nil>';
@@ -48,16 +45,6 @@ const jsonOf = (line: object): string =>
     (found) => GO_ESCAPES[found] ?? unicodeEscapeOf(found),
   );
 
-function workloadOf({ kind = '', name = '' }: { kind?: string; name?: string }): Attributes {
-  if (name === '') return {};
-  if (kind === 'ReplicaSet') {
-    const deployment = DEPLOYMENT_IN_NAME.exec(name)?.[1];
-    return deployment ? { 'k8s.deployment.name': deployment } : { 'k8s.replicaset.name': name };
-  }
-  if (kind === 'Job') return { 'k8s.job.name': name, 'k8s.cronjob.name': CRON_JOB_IN_NAME.exec(name)?.[1] };
-  return WORKLOAD_KINDS.includes(kind) ? { [`k8s.${kind.toLowerCase()}.name`]: name } : {};
-}
-
 /** Takes a path such as `spec.initContainers{app}`. */
 function containerIn(fieldPath = ''): string | undefined {
   const name = fieldPath.slice(fieldPath.indexOf('{') + 1, Math.max(0, fieldPath.lastIndexOf('}')));
@@ -70,7 +57,9 @@ function lastTimeOf({ series, lastTimestamp, eventTime, metadata }: CoreV1Event)
 }
 
 function contentOfEvent({ event, hasStates }: EventReport): Content {
-  const { involvedObject: about, reason = null, message, count = 1 } = event;
+  const { involvedObject: about, reason = null, message, series } = event;
+  // The API events.k8s.io counts the repeats in `series`.
+  const count = Math.max(event.count ?? 1, series?.count ?? 1);
   return {
     time: lastTimeOf(event),
     attributes: {
@@ -120,20 +109,17 @@ function contentOf(report: Report): Content {
   return 'failure' in report ? contentOfFailure(report) : contentOfState(report);
 }
 
-/** The attributes that the pod's own lines have. Those without a value are left out, because a later one must not take their place. */
-function sourceOf(report: Report, clusterName: string): Attributes {
+/** The attributes that the pod's own lines have. */
+function resourceOf(report: Report, clusterName: string): Attributes {
   const { namespace, pod } = report;
-  const labels = Object.entries(pod?.labels ?? {}).map(([key, value]) => [`k8s.pod.label.${key}`, value]);
-  const identity = Object.entries({
-    'k8s.namespace.name': namespace,
-    'dlog.collect': pod?.collect,
+  return {
     'k8s.node.name': pod?.node,
+    'k8s.cluster.name': clusterName || undefined,
+    'k8s.namespace.name': namespace,
     'k8s.pod.name': pod?.name,
     'k8s.pod.uid': pod?.uid,
-    'k8s.cluster.name': clusterName || undefined,
-    ...workloadOf(pod?.owner ?? ('event' in report ? report.event.involvedObject : {})),
-  });
-  return Object.fromEntries([...labels, ...identity].filter(([, value]) => value !== undefined));
+    ...(pod ? sourceOf(pod) : 'event' in report && workloadOf(report.event.involvedObject)),
+  };
 }
 
 /** Undefined if the report is not collected. Nodes and volumes have no namespace, so only the pattern `*` includes their Events. */
@@ -151,7 +137,7 @@ export function entriesFor(
   nowMs: number,
 ): Entry[] {
   const { time, attributes, line } = contentOf(report);
-  const resource = encodeResource({ ...sourceOf(report, clusterName), ...attributes });
+  const resource = encodeResource({ ...resourceOf(report, clusterName), ...attributes });
   const now = { seconds: Math.floor(nowMs / 1000), nanos: (nowMs % 1000) * 1e6 };
   return piecesOf(mask(jsonOf(line))).map((text) => ({
     resource,

@@ -1,43 +1,89 @@
-// The source of a pod's lines: its labels, its workload, and whether it has opted out.
+// The source of a pod's records: its uid, labels and workload, and whether it has opted out. The collector and the watcher of Events both
+// take it from here, because the trouble list finds the lines of a crash by the source of its Event.
 import type { V1Pod } from '@kubernetes/client-node';
 
-/** The resource attributes that a pod's lines get from the API. A new object means that they may have changed. */
+/** Resource attributes. A new object means that they may have changed. */
 export type PodAttributes = Readonly<Record<string, string>>;
 
+/** Stored data: the ConfigMap of the watcher of Events has this form, without the labels. */
+export interface PodIdentity {
+  readonly name: string | undefined;
+  readonly uid: string | undefined;
+  readonly labels: Readonly<Record<string, string>> | undefined;
+  readonly owner: { readonly kind: string; readonly name: string } | undefined;
+  readonly collect: string | undefined;
+  readonly node: string | undefined;
+}
+
 export const OPT_OUT = 'dlog.collect';
+const LABEL = 'k8s.pod.label.';
 /** Each request repeats the labels, and anybody who may create a pod chooses them. */
 const LABELS_MAX_CHARS = 64 * 1024;
-/** A CronJob ends the name of a Job with the minute for which it was scheduled. */
-const SCHEDULE_MAX_MINUTES = 24 * 60;
+const WORKLOAD_KINDS = ['Deployment', 'StatefulSet', 'DaemonSet', 'CronJob', 'Job', 'ReplicaSet'];
+/** A ReplicaSet and a Job have the name of their owner in theirs. The loggers use the same rules for other shippers. */
+const DEPLOYMENT_IN_NAME = /^([^\n]+)-[4-9bcdf]{6,10}$/;
+const CRON_JOB_IN_NAME = /^([^\n]+)-(?:2[5-9]|3\d)\d{6}$/;
 
-/** The workload comes from the names of the pod's owners, by the rules of the OpenTelemetry Collector's k8s_attributes processor. */
-export function attributesOf({ metadata = {} }: V1Pod): PodAttributes {
-  const { labels = {}, annotations = {}, ownerReferences = [], creationTimestamp = 0 } = metadata;
-  const attributes: Record<string, string> = {};
-  for (const { kind, name } of ownerReferences) {
-    if (['StatefulSet', 'DaemonSet', 'Job'].includes(kind))
-      attributes[`k8s.${kind.toLowerCase()}.name`] = name;
-    const hash = labels['pod-template-hash'];
-    if (kind === 'ReplicaSet' && hash && name.endsWith(`-${hash}`))
-      attributes['k8s.deployment.name'] = name.slice(0, -hash.length - 1);
-    const minute = kind === 'Job' ? /-(\d{8})$/.exec(name) : null;
-    const createdMinute = Math.floor(new Date(creationTimestamp).getTime() / 60_000);
-    if (minute && Math.abs(createdMinute - Number(minute[1])) <= SCHEDULE_MAX_MINUTES)
-      attributes['k8s.cronjob.name'] = name.slice(0, minute.index);
-  }
-  let chars = 0;
-  for (const [key, value] of Object.entries(labels)) {
-    chars += key.length + value.length + 'k8s.pod.label.'.length;
-    if (value !== '' && chars <= LABELS_MAX_CHARS) attributes[`k8s.pod.label.${key}`] = value;
-  }
-  const collect = annotations['distributed-logger/collect'];
-  if (collect) attributes[OPT_OUT] = collect.slice(0, 100);
-  return attributes;
-}
+const withValues = (all: Record<string, string | undefined>): PodAttributes =>
+  Object.fromEntries(Object.entries(all).filter((entry): entry is [string, string] => Boolean(entry[1])));
 
-/** The kubelet names the directory of a static pod with another uid than the API's, which this annotation has. */
-export function directoryOf({ metadata = {} }: V1Pod): string {
-  const uid = metadata.annotations?.['kubernetes.io/config.mirror'];
+/** The kubelet knows a static pod by another uid than the API does. Its log directory and its Events have that uid. */
+function uidOf({ metadata = {} }: V1Pod): string | undefined {
   const isOfNode = metadata.ownerReferences?.some(({ kind }) => kind === 'Node');
-  return `${metadata.namespace}_${metadata.name}_${(isOfNode && uid) || metadata.uid}`;
+  return (isOfNode && metadata.annotations?.['kubernetes.io/config.mirror']) || metadata.uid;
 }
+
+function labelsOf({ metadata }: V1Pod): Record<string, string> {
+  let chars = 0;
+  const kept = Object.entries(metadata?.labels ?? {}).filter(([key, value]) => {
+    chars += LABEL.length + key.length + value.length;
+    return value !== '' && chars <= LABELS_MAX_CHARS;
+  });
+  return Object.fromEntries(kept);
+}
+
+export function identityOf(pod: V1Pod): PodIdentity {
+  const { name, annotations, ownerReferences = [] } = pod.metadata ?? {};
+  const owners = ownerReferences.toSorted(
+    (one, other) => Number(!one.controller) - Number(!other.controller),
+  );
+  const owner =
+    owners.find(({ kind }) => WORKLOAD_KINDS.includes(kind)) ?? owners.find((one) => one.controller);
+  return {
+    name,
+    uid: uidOf(pod),
+    labels: labelsOf(pod),
+    owner: owner && { kind: owner.kind, name: owner.name },
+    collect: annotations?.['distributed-logger/collect']?.slice(0, 100),
+    node: pod.spec?.nodeName,
+  };
+}
+
+/** Takes the owner of a pod with the pod's label `pod-template-hash`, or the object that an Event is about. */
+export function workloadOf(
+  { kind = '', name = '' }: { kind?: string; name?: string },
+  hash = '',
+): PodAttributes {
+  if (kind === 'ReplicaSet') {
+    const isHashed = hash !== '' && name.endsWith(`-${hash}`);
+    const deployment = isHashed ? name.slice(0, -hash.length - 1) : DEPLOYMENT_IN_NAME.exec(name)?.[1];
+    if (deployment) return { 'k8s.deployment.name': deployment };
+  }
+  if (!WORKLOAD_KINDS.includes(kind)) return {};
+  const cronJob = kind === 'Job' ? CRON_JOB_IN_NAME.exec(name)?.[1] : undefined;
+  return withValues({ [`k8s.${kind.toLowerCase()}.name`]: name, 'k8s.cronjob.name': cronJob });
+}
+
+/** What only the API can tell about a pod. The path of a log file has the rest. */
+export function sourceOf({ owner, labels = {}, collect }: PodIdentity): PodAttributes {
+  return {
+    ...workloadOf(owner ?? {}, labels['pod-template-hash']),
+    ...Object.fromEntries(Object.entries(labels).map(([key, value]) => [LABEL + key, value])),
+    ...withValues({ [OPT_OUT]: collect }),
+  };
+}
+
+export const attributesOf = (pod: V1Pod): PodAttributes => sourceOf(identityOf(pod));
+
+export const directoryOf = (pod: V1Pod): string =>
+  `${pod.metadata?.namespace}_${pod.metadata?.name}_${uidOf(pod)}`;

@@ -14,7 +14,7 @@ test('the workload comes from the name of the owner', () => {
     'k8s.deployment.name': 'web',
     'k8s.pod.label.pod-template-hash': '5d4f',
   });
-  assert.deepEqual(of('ReplicaSet/web-5d4f'), {});
+  assert.deepEqual(of('ReplicaSet/web-5d4f'), { 'k8s.replicaset.name': 'web-5d4f' });
   assert.deepEqual(of('StatefulSet/db'), { 'k8s.statefulset.name': 'db' });
   assert.deepEqual(of('DaemonSet/agent'), { 'k8s.daemonset.name': 'agent' });
   assert.deepEqual(of(`Job/backup-${MINUTE}`), {
