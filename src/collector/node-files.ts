@@ -28,6 +28,12 @@ function unlessMissing<T>(call: () => T): T | null {
   }
 }
 
+/** Null unless the path is a link. */
+function targetOf(path: string): string | null {
+  const link = unlessMissing(() => readlinkSync(path));
+  return link === null ? null : resolve(dirname(path), link);
+}
+
 export class NodeFiles implements Files {
   /** Listing a directory costs several times as much as checking its time. */
   readonly #listings = new Map<string, { readonly changedMs: number; readonly names: readonly string[] }>();
@@ -58,13 +64,16 @@ export class NodeFiles implements Files {
   }
 
   rotationsOf(path: string): readonly string[] {
-    const link = unlessMissing(() => readlinkSync(path));
-    if (link !== null) return this.#rotationsOfDocker(resolve(dirname(path), link));
+    const target = targetOf(path);
+    if (target !== null) return this.#rotationsOfDocker(target);
     const times = this.list(dirname(path)).flatMap((name) => {
       const [, log, time] = KUBELET_NAME.exec(name) ?? [];
       return log === basename(path) && time !== undefined ? time : [];
     });
-    return [...new Set(times)].sort().map((time) => path + time);
+    const rotated = [...new Set(times)].sort().map((time) => path + time);
+    // The kubelet renames the link to a large file every 10 s, and renames it back when cri-dockerd refuses `ReopenContainerLog`.
+    const renamed = rotated.length === 1 ? targetOf(rotated[0] as string) : null;
+    return renamed === null ? rotated : [...this.#rotationsOfDocker(renamed), ...rotated];
   }
 
   /** Docker rotates the target of the link itself. The oldest file has the highest number. */

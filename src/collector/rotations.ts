@@ -5,7 +5,7 @@ import type { Files, OpenFile } from './files.ts';
 import { headOf, LINE_FEED } from './format.ts';
 import { isSameFile, type Opened, openAll, readHead } from './open-all.ts';
 
-/** For stdout, for stderr and for damaged lines: a line that ends at or before this offset is in the queue already. */
+/** For stdout, for stderr and for damaged lines: a line that ends at or before this offset is in the queue already, as is the start of one that was cut there. */
 export type Marks = readonly [stdout: number, stderr: number, damaged: number];
 
 /** Where to continue in one file after a restart. `from` is the start of a line. */
@@ -28,7 +28,7 @@ export interface Loss {
   readonly bytes: number | null;
 }
 
-/** Whole lines, or else a piece of a very long line, or the torn last line of a file. */
+/** Whole lines, or else a piece of a very long line, a run of zeros, or the torn last line of a file. */
 export interface Chunk {
   /** Valid until the next read. */
   readonly bytes: Buffer;
@@ -50,6 +50,8 @@ interface LogFile {
   /** A lower bound for a compressed file. */
   sizeBytes: number;
   marks: Marks;
+  /** Whether the offset follows a piece. */
+  isInLine: boolean;
   /** When it was first seen with content. */
   writtenMs: number;
 }
@@ -165,7 +167,9 @@ export class Rotations {
     if (bytes?.length === TURN_BYTES && !bytes.includes(LINE_FEED))
       bytes = file.read(log.offset, PIECE_BYTES);
     if (bytes === null) return EMPTY;
-    const linesBytes = bytes.lastIndexOf(LINE_FEED) + 1;
+    let linesBytes = bytes.lastIndexOf(LINE_FEED) + 1;
+    // After its first rotation, CRI-O's conmon 2.1 does not append (`reopen_k8s_file`). If logrotate then empties the file, zeros precede the next line.
+    if (linesBytes === 0 && bytes.length === PIECE_BYTES && !log.isInLine) linesBytes = zerosAtStart(bytes);
     const isPiece = linesBytes === 0 && bytes.length === PIECE_BYTES;
     if (linesBytes === 0 && !isPiece && !isComplete) return null;
     const chunk = {
@@ -175,6 +179,7 @@ export class Rotations {
       isPiece,
       isFileEnd: linesBytes === 0 && !isPiece,
     };
+    log.isInLine = isPiece;
     log.offset += chunk.bytes.length;
     this.#end += chunk.bytes.length;
     if (chunk.isFileEnd) this.#finish(log);
@@ -278,8 +283,10 @@ export class Rotations {
     if (saved !== undefined && this.#saved?.done === undefined) this.#done = before(saved, all).flatMap(idOf);
     for (const log of this.#logs) if (log.file !== null) log.head ??= readHead(log.file);
     const known = new Set([...this.#done, ...this.#logs.flatMap(idOf)]);
+    // The live file is never finished, although it has the head of a finished one if both begin with zeros.
     const isNew = (one: Opened): boolean =>
-      !idOf(one).some((id) => known.has(id)) && !this.#logs.some((log) => isSameFile(one, log));
+      (one.name === null || !idOf(one).some((id) => known.has(id))) &&
+      !this.#logs.some((log) => isSameFile(one, log));
     const added = all.filter(isNew);
     for (const one of all) if (!added.includes(one)) one.file.close();
     // An open file is complete, so only the files between it and a rotated one can be missing.
@@ -292,6 +299,8 @@ export class Rotations {
       });
     this.#logs.push(...added.map((one) => this.#resumed(logOf(one))));
     this.#saved = null;
+    // Only a new live file shows that the listing is whole. Docker's files are out of sight while the kubelet renames the link to them.
+    if (added.at(-1)?.name !== null) return;
     const listed = new Set(all.flatMap(idOf));
     this.#done = this.#done.filter((id, at) => listed.has(id) || at >= this.#done.length - SPARE_HEADS);
   }
@@ -313,8 +322,15 @@ const logOf = (opened: Opened): LogFile => ({
   offset: 0,
   sizeBytes: opened.file.stat().sizeBytes,
   marks: NO_MARKS,
+  isInLine: false,
   writtenMs: Infinity,
 });
+
+function zerosAtStart(bytes: Buffer): number {
+  let count = 0;
+  while (bytes[count] === 0) count += 1;
+  return count;
+}
 
 /** A list with at most one item. */
 const idOf = ({ head, name }: Pick<Opened, 'head' | 'name'>): string[] => [head ?? name ?? []].flat();
