@@ -1,10 +1,9 @@
 // Turns the log of one run of a container into records. Lines may be held back, as the parts of a long line or as the start of a stack
 // trace. The position therefore names the oldest held line, and for each stream how far its records have been passed on from there.
-import { isUtf8 } from 'node:buffer';
+import { Assembler, type RecordListener } from './assembler.ts';
 import type { Files } from './files.ts';
 import { LINE_FEED, type Part, parsePart, STDERR, STDOUT, type Stream, secondsOfHead } from './format.ts';
-import { Joiner } from './join.ts';
-import type { Line, Time } from './line.ts';
+import type { Time } from './line.ts';
 import { type Chunk, type Loss, type Place, Rotations } from './rotations.ts';
 
 export interface Position extends Place {
@@ -12,20 +11,15 @@ export interface Position extends Place {
   readonly unreadBytes: number;
   /** The time of the latest line. */
   readonly seconds: number;
+  /** The streams that continue inside a private key, if any. */
+  readonly inKey?: readonly Stream[];
 }
 
-export interface Listener {
-  /** Sees each line before it is joined. */
-  keeps(stream: Stream, text: string): boolean;
-  onRecord(stream: Stream, record: Line): void;
+export interface Listener extends RecordListener {
   /** The time is that of a line, and not the present: a new namespace with the same name must not get the notice. */
   onLoss(loss: Loss, time: Time): void;
 }
 
-/** A line is passed on in several records once its parts are longer than this. */
-const LINE_MAX_BYTES = 256 * 1024;
-/** After this silence, a stream passes on all that it holds. A program's last output may lack its line feed. */
-const PARTS_WAIT_MS = 5000;
 const DAMAGED = 2;
 /** For a notice about a log without any readable time. It is before the creation of any namespace. */
 const UNKNOWN_SECONDS = 1;
@@ -40,13 +34,18 @@ export class Container {
   #previousStream: Stream | null = null;
   /** A line of the file that is longer than one chunk. `part` is null if it is damaged. */
   #long: { readonly start: number; readonly part: Part | null } | null = null;
+  /** Damage that may go on in the next chunk, and has no notice yet. */
+  #damage: { readonly start: number; readonly end: number; readonly bytes: number } | null = null;
+  /** The end of the damage that has a notice. */
   #damagedEnd = 0;
 
   constructor(files: Files, path: string, saved: Position | undefined, joins: boolean, listener: Listener) {
     this.#rotations = new Rotations(files, path, saved ?? { files: [] });
     this.#saved = saved;
     this.#listener = listener;
-    this.#streams = [new Assembler(STDOUT, joins, listener), new Assembler(STDERR, joins, listener)];
+    const assemblerOf = (stream: Stream): Assembler =>
+      new Assembler(stream, joins, saved?.inKey?.includes(stream) ?? false, listener);
+    this.#streams = [assemblerOf(STDOUT), assemblerOf(STDERR)];
     this.#latest = { seconds: saved?.seconds ?? 0, nanos: 0 };
   }
 
@@ -68,15 +67,17 @@ export class Container {
     this.#reportLosses();
     const chunk = this.#rotations.read(nowMs, isGone);
     if (chunk !== null) this.#parse(chunk, nowMs);
+    else this.#reportDamage();
+    // In a backlog, only the runtime's times count: the rest of a line may be in the file, however long it waits for its turn.
     for (const stream of this.#streams)
-      if (chunk !== null) stream.idle(msOf(this.#latest) - stream.latestMs);
-      else if (!this.#rotations.isRotating) stream.idle(nowMs - stream.readMs);
+      if (chunk !== null) stream.idle((part) => msOf(this.#latest) - msOf(part));
+      else if (!this.#rotations.isRotating) stream.idle(({ readMs }) => nowMs - readMs);
     return chunk !== null;
   }
 
   /** Passes on the records that wait for a stack trace, and with `partsToo` also unfinished lines. */
   flush(partsToo: boolean): void {
-    for (const stream of this.#streams) stream.idle(partsToo ? Infinity : PARTS_WAIT_MS - 1);
+    for (const stream of this.#streams) stream.flush(partsToo);
   }
 
   /** For a container whose files are gone and read to their ends. */
@@ -96,23 +97,35 @@ export class Container {
     if (!this.#rotations.isFound && this.#saved !== undefined) return this.#saved;
     const from = Math.min(this.#rotations.end, this.#heldFrom, this.#long?.start ?? Infinity);
     const [stdout, stderr] = this.#streams;
+    const inKey = ([STDOUT, STDERR] as const).filter((stream) => this.#streams[stream].isInKey);
     return {
       ...this.#rotations.place(from, [stdout.passedEnd, stderr.passedEnd, this.#damagedEnd]),
       unreadBytes: this.#rotations.unreadBytes + this.heldChars,
       seconds: this.#lossTime.seconds,
+      ...(inKey.length > 0 && { inKey }),
     };
   }
 
   get #heldFrom(): number {
-    return Math.min(this.#streams[STDOUT].heldFrom, this.#streams[STDERR].heldFrom);
+    const [stdout, stderr] = this.#streams;
+    return Math.min(stdout.heldFrom, stderr.heldFrom, this.#damage?.start ?? Infinity);
   }
 
   #reportLosses(): void {
     if (this.#rotations.losses.length === 0) return;
+    this.#reportDamage();
     // What follows a gap continues nothing.
     this.flush(true);
     this.#long = null;
     for (const loss of this.#rotations.losses.splice(0)) this.#report(loss);
+  }
+
+  #reportDamage(): void {
+    if (this.#damage === null) return;
+    const { end, bytes } = this.#damage;
+    this.#damage = null;
+    this.#damagedEnd = end;
+    this.#report({ reason: 'damaged', message: "a log file is not in the runtime's format", bytes });
   }
 
   #report(loss: Loss): void {
@@ -126,38 +139,36 @@ export class Container {
   }
 
   #parse({ bytes, start, marks, isPiece, isFileEnd }: Chunk, nowMs: number): void {
-    let damagedBytes = 0;
     for (let from = 0, to = 0; from < bytes.length; from = to) {
       const lineFeed = bytes.indexOf(LINE_FEED, from);
       const textEnd = lineFeed < 0 ? bytes.length : lineFeed;
       to = Math.min(textEnd + 1, bytes.length);
       const end = start + to;
       const lineStart = this.#long?.start ?? start + from;
-      // A power cut can leave zeros in place of lines.
+      // A power cut or logrotate can leave zeros in place of lines.
       let textStart = from;
       while (this.#long === null && textStart < textEnd && bytes[textStart] === 0) textStart += 1;
       const part = this.#partOf(bytes.subarray(textStart, textEnd), lineStart, isPiece);
       if (end > marks[DAMAGED] && (part === null || textStart > from)) {
-        damagedBytes += (part === null ? to : textStart) - from;
-        this.#damagedEnd = end;
+        const damagedBytes = (this.#damage?.bytes ?? 0) + (part === null ? to : textStart) - from;
+        this.#damage = { start: this.#damage?.start ?? lineStart, end, bytes: damagedBytes };
       }
       if (part === null) continue;
       const stream = this.#streams[part.stream];
       const isWhole = part.isLast && !stream.hasParts;
       this.#latest = part;
-      if (end > marks[part.stream])
-        stream.add(part, lineStart, end, part.stream === this.#previousStream, nowMs);
+      const mark = marks[part.stream];
+      if (end > mark) {
+        // A mark inside a part says how much of it remained after a cut.
+        const rest = mark > start + from ? { ...part, bytes: part.bytes.subarray(mark - end) } : part;
+        stream.add(rest, lineStart, end, part.stream === this.#previousStream, nowMs);
+      }
       this.#previousStream = isWhole ? part.stream : null;
     }
     // The part must not keep its chunk in memory.
     this.#latest = { seconds: this.#latest.seconds, nanos: this.#latest.nanos };
     if (isFileEnd) this.#long = null;
-    if (damagedBytes > 0)
-      this.#report({
-        reason: 'damaged',
-        message: "a log file is not in the runtime's format",
-        bytes: damagedBytes,
-      });
+    if (isFileEnd || bytes.at(-1) === LINE_FEED) this.#reportDamage();
   }
 
   #partOf(bytes: Buffer, start: number, isPiece: boolean): Part | null {
@@ -169,89 +180,3 @@ export class Container {
 }
 
 const msOf = ({ seconds, nanos }: Time): number => seconds * 1000 + nanos / 1e6;
-
-/** Puts the lines of one stream together from their parts, and joins them. Nothing overtakes a held line. */
-class Assembler {
-  /** The end of the latest record that was passed on. */
-  passedEnd = 0;
-  /** When its latest part was written, and when it was read. */
-  latestMs = 0;
-  readMs = 0;
-  readonly #stream: Stream;
-  readonly #listener: Listener;
-  readonly #joiner: Joiner | null;
-  #parts: Buffer[] = [];
-  #partsBytes = 0;
-  #unfinished: Omit<Line, 'text'> | null = null;
-
-  constructor(stream: Stream, joins: boolean, listener: Listener) {
-    this.#stream = stream;
-    this.#listener = listener;
-    this.#joiner = joins ? new Joiner((record) => this.#pass(record)) : null;
-  }
-
-  get hasParts(): boolean {
-    return this.#unfinished !== null;
-  }
-
-  get heldFrom(): number {
-    return Math.min(this.#unfinished?.start ?? Infinity, this.#joiner?.heldFrom ?? Infinity);
-  }
-
-  get heldChars(): number {
-    return this.#partsBytes + (this.#joiner?.heldChars ?? 0);
-  }
-
-  add(part: Part, start: number, end: number, follows: boolean, nowMs: number): void {
-    const { seconds, nanos, bytes, isLast } = part;
-    this.latestMs = msOf(part);
-    this.readMs = nowMs;
-    if (isLast && this.#unfinished === null) {
-      this.#addLine({ text: textOf(bytes), seconds, nanos, start, end }, follows);
-      return;
-    }
-    this.#unfinished = { ...(this.#unfinished ?? { seconds, nanos, start }), end };
-    // Empty parts would grow the list without counting towards its limit.
-    if (bytes.length > 0) this.#parts.push(Buffer.from(bytes));
-    this.#partsBytes += bytes.length;
-    if (isLast || this.#isTooLong()) this.#endParts();
-  }
-
-  /** The runtime may split a character, so the line is cut a few parts later if that keeps it whole. */
-  #isTooLong(): boolean {
-    if (this.#partsBytes <= LINE_MAX_BYTES) return false;
-    return this.#partsBytes > 1.25 * LINE_MAX_BYTES || isUtf8(Buffer.concat(this.#parts));
-  }
-
-  idle(silentMs: number): void {
-    if (silentMs >= PARTS_WAIT_MS) this.#endParts();
-    if (silentMs > 0) this.#joiner?.idle(silentMs);
-  }
-
-  #endParts(): void {
-    if (this.#unfinished === null) return;
-    const { seconds, nanos, start, end } = this.#unfinished;
-    const text = textOf(Buffer.concat(this.#parts));
-    this.#unfinished = null;
-    this.#parts = [];
-    this.#partsBytes = 0;
-    this.#addLine({ text, seconds, nanos, start, end }, false);
-  }
-
-  #addLine(line: Line, follows: boolean): void {
-    if (!this.#listener.keeps(this.#stream, line.text)) return;
-    if (this.#joiner === null) this.#pass(line);
-    else this.#joiner.add(line, follows);
-  }
-
-  #pass(record: Line): void {
-    this.passedEnd = record.end;
-    this.#listener.onRecord(this.#stream, record);
-  }
-}
-
-/** A run of invalid bytes becomes one U+FFFD. */
-function textOf(bytes: Buffer): string {
-  const text = bytes.toString();
-  return text.includes('\ufffd') && !isUtf8(bytes) ? text.replace(/\ufffd+/g, '\ufffd') : text;
-}

@@ -30,7 +30,7 @@ export function parsePart(line: Buffer): Part | null {
   if (header === null || Number.isNaN(seconds)) return null;
   const isLast = header[5] === 'F';
   // containerd removes the carriage return itself, and CRI-O does not.
-  const end = isLast && line.at(-1) === CARRIAGE_RETURN ? line.length - 1 : line.length;
+  const end = isLast && line[line.length - 1] === CARRIAGE_RETURN ? line.length - 1 : line.length;
   const stream = header[4] === 'err' ? STDERR : STDOUT;
   return { seconds, nanos: nanosOf(header), stream, bytes: line.subarray(header[0].length, end), isLast };
 }
@@ -52,14 +52,14 @@ function parseDocker(line: Buffer): Part | null {
 /** Most lines have the same second as the line before. */
 const latest = { second: '', zone: '', seconds: 0 };
 
-function secondsOf([, second = '', , zone = '']: RegExpExecArray): number {
+function secondsOf(time: RegExpExecArray): number {
+  const { 1: second = '', 3: zone = '' } = time;
   if (second !== latest.second || zone !== latest.zone)
     Object.assign(latest, { second, zone, seconds: Math.max(0, Date.parse(second + zone) / 1000) });
   return latest.seconds;
 }
 
-const nanosOf = ([, , fraction = '']: RegExpExecArray): number =>
-  Number(fraction) * 10 ** (9 - fraction.length);
+const nanosOf = ({ 2: fraction = '' }: RegExpExecArray): number => Number(fraction.padEnd(9, '0'));
 
 const HEAD_BYTES = 1000;
 /** Docker writes the time after up to 16 KiB of text, which JSON can make six times as long. */

@@ -18,6 +18,10 @@ const BYTES_MAX = 128 * 1024;
 const MESSAGE_BYTES_MAX = 64 * 1024;
 const NAME_PARTS_MAX = 100;
 const MESSAGE_PARTS_MAX = 50;
+/** A string takes far more memory than a short text, so a step keeps no more of them. It must exceed the limits for parts. */
+const TEXTS_MAX = 128;
+/** Of a line that is kept only for comparison with the next one. */
+const PREVIOUS_CHARS = 2048;
 /** A record takes no lines that are this much later than its first, or a steady trickle of indented lines would be held for hours. */
 const SPAN_MICROS = 3_000_000;
 /** Python's loggers write their line and the trace at once. */
@@ -53,6 +57,7 @@ class Step {
   }
 
   add(part: Joined): void {
+    if (this.#rest.length === TEXTS_MAX) this.#rest = [this.#rest.join('\n')];
     if (this.first === null) this.first = part;
     else this.#rest.push(part.text);
     const lineFeeds = Math.min(1, this.#rest.length);
@@ -93,6 +98,12 @@ function isSequel({ text, overdueMicros }: Joined): boolean {
   return text === '' || traces.isTraceback(text) || traces.beginsWithFrames(text);
 }
 
+/** Keeps the start and the end. It makes a copy, because a slice would keep the whole text in memory. */
+function shortened(line: Line): Line {
+  const ends = line.text.slice(0, PREVIOUS_CHARS / 2) + line.text.slice(-PREVIOUS_CHARS / 2);
+  return { ...line, text: Buffer.from(ends).toString() };
+}
+
 export class Joiner {
   readonly #emit: (record: Line) => void;
   readonly #lines = new Step(WAIT_MS.lines, (record) => this.#joinName(record));
@@ -128,7 +139,7 @@ export class Joiner {
       this.#emit(line);
       return;
     }
-    this.#previous = line;
+    this.#previous = text.length > PREVIOUS_CHARS ? shortened(line) : line;
     if (previous !== null) this.idle(microsBetween(previous, line) / 1000);
     const overdue = overdueMicros(line, follows ? previous : null);
     const lines = this.#lines;

@@ -96,6 +96,14 @@ export class Source implements Listener {
     return multiline && !matchesAny(multilineExcludePods, `${this.names.namespace}/${this.names.pod}`);
   }
 
+  get masksKeys(): boolean {
+    return this.#policy.settings.mask.presets.includes('tokens');
+  }
+
+  mask(text: string): string {
+    return this.#policy.mask(text);
+  }
+
   identify(pod: PodAttributes): void {
     if (pod === this.#pod) return;
     this.#pod = pod;

@@ -83,7 +83,7 @@ const tokens: Preset = {
     [/BEARER /, raw`(BEARER +)[\w.~+/-]{16,}=*`],
     [/ookie/, raw`(ookie\\*"?[:=] ?\[?\\*"?[\w.-]+=)[^\s;"\\]+(?:; ?[\w.-]+=[^\s;"\\]*)*`],
     [/@/, raw`(://)[\w-]{20,}(@)`],
-    [/PRIVATE KEY/, raw`(-----BEGIN [A-Z ]*PRIVATE KEY[A-Z ]*-----)(?:[\w\s+/=:,]|-\w|\\+[nr/])+`],
+    [/PRIVATE KEY/, raw`(-----BEGIN [A-Z ]*PRIVATE KEY[A-Z ]*-----)(?:[\w\s+/=:,*]|-\w|\\+[nr/])+`],
     [/hooks\.slack/, raw`(hooks\.slack\.com/services/)[\w/-]{20,}`],
     [/\/bot\d/, raw`(/bot)\d{8,}:[\w-]{30,}`],
     [/webhooks\//, raw`(/api/webhooks/\d+/)[\w-]{20,}`],

@@ -14,7 +14,7 @@ import { http } from './targets/http/http.ts';
 import { lines, otlp, otlpLines } from './targets/ingest.ts';
 import { json } from './targets/json.ts';
 import { kafka } from './targets/kafka.ts';
-import { logFiles } from './targets/log-files.ts';
+import { logFiles, partialLines } from './targets/log-files.ts';
 import { logql, push } from './targets/loki.ts';
 import { columns, merged } from './targets/merged.ts';
 import { lineHeaders, linePrefixes, pastedTimes } from './targets/page-texts.ts';
@@ -46,6 +46,7 @@ export const TARGETS: readonly AnyTarget[] = [
   search,
   sieve,
   logFiles,
+  partialLines,
   joining,
   masking,
   patterns,

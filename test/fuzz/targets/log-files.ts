@@ -1,5 +1,10 @@
 // The built-in collector's parsers of log files.
-import { checkDamagedFile, damagedFiles } from '../../support/log-files.ts';
+import {
+  checkDamagedFile,
+  checkPartialWrites,
+  damagedFiles,
+  partialWrites,
+} from '../../support/log-files.ts';
 import { pure, target } from '../target.ts';
 
 export const logFiles = target({
@@ -9,4 +14,12 @@ export const logFiles = target({
   shortCases: 50,
   cases: damagedFiles,
   open: pure(checkDamagedFile),
+});
+
+export const partialLines = target({
+  name: 'partial-lines',
+  about: 'short partial lines with pauses and kills, whose text must be stored once',
+  shortCases: 30,
+  cases: partialWrites,
+  open: pure(checkPartialWrites),
 });

@@ -22,6 +22,7 @@ const SETTINGS = {
   multiline: false,
   multilineExcludePods: [],
   excludeContainers: [],
+  mask: { presets: ['passwords', 'tokens'], fields: [], expressions: [] },
   namespace: 'logs',
   loggers: { namespace: 'logs', name: 'distributed-logger' },
 };
@@ -61,9 +62,9 @@ export class SimulatedNode {
   }
 
   /** One line of a log file, with a time of its own. */
-  line(text, stream = 'stdout', tag = 'F') {
+  line(text, stream = 'stdout', tag = 'F', aheadMs = 0) {
     this.#stamps += 1;
-    const time = new Date(START_MS + this.nowMs)
+    const time = new Date(START_MS + this.nowMs + aheadMs)
       .toISOString()
       .replace('Z', `${String(this.#stamps % 1e6).padStart(6, '0')}Z`);
     return Buffer.concat([Buffer.from(`${time} ${stream} ${tag} `), Buffer.from(text), Buffer.from('\n')]);

@@ -11,6 +11,8 @@ class Printer {
   printed = { stdout: [], stderr: [] };
   /** What the runtime has yet to write. It may stop anywhere in a line. */
   pending = Buffer.alloc(0);
+  /** The pauses within lines put its times ahead of the node's, as if the collector were reading a backlog. */
+  aheadMs = 0;
   isDeleted = false;
   /** Whether the collector has ended while the files of this deleted pod were not stored yet. */
   isForfeit = false;
@@ -54,11 +56,13 @@ class Printer {
   #event(stream) {
     const { random } = this;
     const id = () => `<${this.name} ${stream} ${this.printed[stream].length}>`;
-    const one = (text) => {
+    const one = (text, partSize?) => {
       this.printed[stream].push(text);
-      return this.#parts(text, stream);
+      return partSize ? this.#shortParts(text, stream, partSize) : this.#parts(text, stream);
     };
-    if (random.chance(0.002)) return one(id().padEnd(random.whole(20_000, 700_000), 'x'));
+    if (random.chance(0.002))
+      return one(id().padEnd(random.whole(20_000, 700_000), random.pick(['x', 'word '])));
+    if (random.chance(0.02)) return one(`${id()} ${'. 日,'.repeat(random.below(30))}`, random.whole(1, 12));
     if (random.chance(0.1)) return one(`{"msg":"${id()}"}`);
     if (random.chance(0.8)) return one(`INFO ${id()} ${'é'.repeat(random.below(random.pick([10, 900])))}`);
     return [
@@ -73,12 +77,24 @@ class Printer {
     const size = !this.isDocker && this.random.chance(0.3) ? text.length : PART_CHARS;
     return Array.from({ length: Math.ceil(text.length / size) }, (_, at) => {
       const part = text.slice(at * size, (at + 1) * size);
-      const isLast = (at + 1) * size >= text.length;
-      const line = this.node.line(part, stream, isLast ? 'F' : 'P');
-      if (!this.isDocker) return line;
-      const time = line.toString('latin1', 0, line.indexOf(' '));
-      return Buffer.from(`${JSON.stringify({ log: isLast ? `${part}\n` : part, stream, time })}\n`);
+      return this.#written(part, stream, (at + 1) * size >= text.length);
     });
+  }
+
+  /** CRI-O makes a part of each write. */
+  #shortParts(text, stream, size) {
+    const parts = text.match(new RegExp(`.{1,${size}}`, 'g')).map((part) => {
+      this.aheadMs += this.random.pick([0, 0, 500, 3000]);
+      return this.#written(part, stream, false);
+    });
+    return [...parts, this.#written('', stream, true)];
+  }
+
+  #written(part, stream, isLast) {
+    const line = this.node.line(part, stream, isLast ? 'F' : 'P', this.aheadMs);
+    if (!this.isDocker) return line;
+    const time = line.toString('latin1', 0, line.indexOf(' '));
+    return Buffer.from(`${JSON.stringify({ log: isLast ? `${part}\n` : part, stream, time })}\n`);
   }
 }
 
