@@ -71,7 +71,7 @@ export function workloadOf(
   }
   if (!WORKLOAD_KINDS.includes(kind)) return {};
   const cronJob = kind === 'Job' ? CRON_JOB_IN_NAME.exec(name)?.[1] : undefined;
-  return withValues({ [`k8s.${kind.toLowerCase()}.name`]: name, 'k8s.cronjob.name': cronJob });
+  return withValues({ 'k8s.cronjob.name': cronJob, [`k8s.${kind.toLowerCase()}.name`]: name });
 }
 
 /** What only the API can tell about a pod. The path of a log file has the rest. */

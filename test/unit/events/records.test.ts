@@ -28,7 +28,7 @@ const PODS = {
   'a CronJob': [
     'Job/report-29500000',
     {},
-    { 'k8s.job.name': 'report-29500000', 'k8s.cronjob.name': 'report' },
+    { 'k8s.cronjob.name': 'report', 'k8s.job.name': 'report-29500000' },
   ],
   'a node': ['Node/node-1', mirror, {}, 'c0ffee'],
   'a StatefulSet, with the annotation of a static pod': [
@@ -87,6 +87,14 @@ test("the kubelet's warning about a static pod counts for its state", () => {
     event('shop/Pod/web', 'FailedMount', { type: 'Warning', involvedObject: { uid: 'c0ffee' } }),
   );
   assert.equal(states.takeDue(30_000).length, 1);
+});
+
+test('an Event about a workload has that workload', () => {
+  for (const kind of ['Deployment', 'StatefulSet', 'DaemonSet', 'CronJob', 'Job', 'ReplicaSet']) {
+    const { resource } = entryOf(reportOf(knownPods(), event(`shop/${kind}/web`, 'Any')));
+    const place = { 'k8s.cluster.name': 'eu', 'k8s.namespace.name': 'shop' };
+    assert.deepEqual(resource, encodeResource({ ...place, [`k8s.${kind.toLowerCase()}.name`]: 'web' }));
+  }
 });
 
 test('the count of an Event comes from either API', () => {
