@@ -122,17 +122,23 @@ export async function* changesOf<T extends KubernetesObject>(
     const body = await api.send<AsyncIterable<Buffer>>('list', path, null, signal, { isStream: true });
     const startMs = clock.now();
     const hasLasted = (ms: number): boolean => clock.now() - startMs >= ms;
+    let isWhole = false;
     try {
       for await (const changes of batchesOf<T>(body)) {
         for (const { object } of changes) position = versionOf(object);
         yield [changes.filter(({ type }) => type !== 'BOOKMARK'), position];
       }
+      isWhole = hasLasted(FULL_WATCH_MS);
+    } catch (error) {
+      if (error instanceof ApiServerError || !hasLasted(SHORT_WATCH_MS)) throw error;
+      // A load balancer may cut every idle watch, and such a watch still shows that the cluster is quiet.
+      onError(error);
     } finally {
       if (hasLasted(SHORT_WATCH_MS)) failures = 0;
     }
     if (!hasLasted(SHORT_WATCH_MS)) throw new Error('the watch ended at once');
     // Bookmarks move a healthy watch of pods, so the collectors need no further request.
-    if (position === from || !hasLasted(FULL_WATCH_MS)) await checkPosition(api, resource, position);
+    if (position === from || !isWhole) await checkPosition(api, resource, position);
     if (position === from) yield [[], position];
   }
 

@@ -69,8 +69,20 @@ const STORIES = {
   ],
   'a broken watch continues where it was': [
     undefined,
-    [list(5), watch(9000, line('ADDED', 6), '{"type":', new Error('reset')), refusal(504), check(6)],
+    [list(5), watch(60_000, line('ADDED', 6), '{"type":', new Error('reset')), refusal(504), check(6)],
     'list now; [] 5; watch 5; [ADDED 6] 6; error; check; error; check; watch 6',
+  ],
+  'a silent watch that is cut counts as quiet, unless the API server is gone': [
+    undefined,
+    [
+      list(5),
+      watch(50_000, new Error('reset')),
+      check(9),
+      watch(50_000, new Error('reset')),
+      refusal(null),
+      check(9),
+    ],
+    'list now; [] 5; watch 5; error; check; [] 5; watch 5; error; check; error; check; watch 5',
   ],
   'a restore is found after a broken watch, and no object of its list counts as old': [
     undefined,
@@ -135,12 +147,13 @@ const isAbout = (waits: number[], bounds: number[]) =>
 for (const [name, failure] of Object.entries({
   'end at once': [watch(0), check(9)],
   'end at once after a bookmark': [watch(0, line('BOOKMARK', 9)), check(9)],
+  'are cut at once': [watch(0, new Error('reset')), check(9)],
   'expire at once': [watch(0, errorLine(410)), check(9), list(9)],
   'are refused': [refusal(403), check(9)],
 }))
   test(`watches that ${name} are reported, and wait longer and longer until one lasts`, async () => {
     const failures = Array.from({ length: 7 }, () => failure).flat();
-    const { story, waits } = await run(undefined, [list(9), ...failures, watch(9000, new Error('reset'))]);
+    const { story, waits } = await run(undefined, [list(9), ...failures, watch(9000, errorLine(500))]);
     isAbout(waits, [500, 1000, 2000, 4000, 8000, 10_000, 10_000, 500]);
     assert.ok(story.match(/error/g).length >= 7, story);
   });
