@@ -44,6 +44,11 @@ export class Lab {
     await run(this.#command, ['node', what, numberOf(node)]);
   }
 
+  /** The node's kubelet runs each pod that has a manifest in this directory. */
+  staticPodPath(node: string): string {
+    return `${this.#state}/node-${numberOf(node)}/manifests`;
+  }
+
   async image(name: string, ...args: readonly string[]): Promise<void> {
     await run(this.#command, ['image', name, ...args], { timeoutMs: 420_000 });
   }
