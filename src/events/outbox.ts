@@ -12,27 +12,21 @@ import {
 import type { Settings } from '../shipping/settings.ts';
 import { entriesFor, type Report, topicFor } from './records.ts';
 
-/** Names the cause of some reports: a change in a watch by its resourceVersion, or a pod's state, which has no version. */
-export type Mark = readonly [source: 'events' | 'pods' | 'states', version: number];
-
 /** The reports of one change. They have the same namespace. */
 export interface Parcel {
-  readonly mark: Mark;
   readonly reports: readonly [Report, ...Report[]];
+  /** Called once the lines are stored, or are known not to be collected. */
+  readonly onSettled: () => void;
 }
-
-/** Called once the lines are stored, or are known not to be collected. */
-export type OnSettled = (mark: Mark) => void;
 
 export interface OutboxParts extends SendingParts {
   readonly settings: Settings;
   readonly mask: (text: string) => string;
-  readonly onSettled: OnSettled;
   readonly stopWait?: StopWait;
 }
 
 interface Batch {
-  readonly marks: readonly Mark[];
+  readonly settlers: readonly Parcel['onSettled'][];
   /** Those that have no final response yet. */
   readonly requests: Request[];
   isPartlySent: boolean;
@@ -42,7 +36,7 @@ interface TopicQueue {
   readonly flushMs: number;
   /** Encoded, and older than `open`. */
   readonly batches: Batch[];
-  open: { readonly marks: Mark[]; readonly entries: Entry[]; sizeBytes: number };
+  open: { readonly settlers: Parcel['onSettled'][]; readonly entries: Entry[]; sizeBytes: number };
 }
 
 /** For all topics, before compression. That is about 30,000 Events. */
@@ -54,11 +48,11 @@ const FULL_WAIT_MS = 50;
 const STOP_WAIT = { sendingMs: 5000, responseMs: 20_000 };
 const { signal: NEVER } = new AbortController();
 
-const emptyBatch = (): TopicQueue['open'] => ({ marks: [], entries: [], sizeBytes: 0 });
+const emptyBatch = (): TopicQueue['open'] => ({ settlers: [], entries: [], sizeBytes: 0 });
 
 function closeBatch(queue: TopicQueue): void {
-  const { marks, entries } = queue.open;
-  queue.batches.push({ marks, requests: encodeRequests(entries, Date.now()), isPartlySent: false });
+  const { settlers, entries } = queue.open;
+  queue.batches.push({ settlers, requests: encodeRequests(entries, Date.now()), isPartlySent: false });
   queue.open = emptyBatch();
 }
 
@@ -83,16 +77,16 @@ export class Outbox implements SendingQueue {
 
   /** Resolves once the outbox can take more. */
   async add(parcels: readonly Parcel[]): Promise<void> {
-    const { settings, mask, onSettled } = this.#parts;
-    for (const { mark, reports } of parcels) {
+    const { settings, mask } = this.#parts;
+    for (const { reports, onSettled } of parcels) {
       const topic = topicFor(settings, reports[0])?.header;
       if (topic === undefined) {
-        onSettled(mark);
+        onSettled();
         continue;
       }
       const queue = this.#queueOf(topic);
       const entries = reports.flatMap((report) => entriesFor(report, settings.clusterName, mask, Date.now()));
-      queue.open.marks.push(mark);
+      queue.open.settlers.push(onSettled);
       queue.open.entries.push(...entries);
       for (const entry of entries) queue.open.sizeBytes += sizeOf(entry, undefined);
       if (queue.open.sizeBytes >= BATCH_BYTES) closeBatch(queue);
@@ -110,7 +104,7 @@ export class Outbox implements SendingQueue {
 
   isEmpty(topic: string): boolean {
     const { batches, open } = this.#queueOf(topic);
-    return batches.length === 0 && open.marks.length === 0;
+    return batches.length === 0 && open.settlers.length === 0;
   }
 
   isPartlySent(topic: string): boolean {
@@ -132,7 +126,7 @@ export class Outbox implements SendingQueue {
     batch.isPartlySent = true;
     if (batch.requests.length > 0) return;
     batches.shift();
-    for (const mark of batch.marks) this.#parts.onSettled(mark);
+    for (const onSettled of batch.settlers) onSettled();
   }
 
   #queueOf(topic: string): TopicQueue {

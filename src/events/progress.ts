@@ -1,53 +1,70 @@
 // How far the lines of one watch are stored. A position alone cannot say that in the middle of a list, or while one topic is behind the
-// others, so the later changes that are stored are remembered too. A change is known by its resourceVersion.
+// others, so the later changes that are stored are remembered too. A change is known by its resourceVersion, which can exceed 2^53.
 
 /** Beyond this, a restart repeats the further ones. */
 const STORED_MAX = 100_000;
 
-export class Progress {
-  /** The watch has yielded every change up to here. Empty before the end of the first list. */
-  #taken: string;
-  /** The changes whose lines are not stored yet, oldest first, each with the position from which a watch yields it again. */
-  readonly #unsent = new Map<number, string>();
-  #stored: Set<number>;
+/** A place in the history of a watch. */
+export interface Place {
+  /** Empty before the end of the first list. */
+  readonly position: string;
+  /** When the cluster was at that position, if that is known. */
+  readonly timeMs?: number | undefined;
+}
 
-  /** Takes the `position` and the `storedSteps` of the previous watcher. */
-  constructor(position = '', storedSteps: readonly number[] = []) {
-    let version = 0;
-    this.#taken = position;
+export class Progress {
+  #taken: Place;
+  /** The changes and notices whose lines are not stored yet, oldest first, each with the place from which a watch yields it again. */
+  readonly #unsent = new Map<bigint | symbol, Place>();
+  #stored: Set<bigint>;
+
+  /** Takes the `place` and the `storedSteps` of the previous watcher. */
+  constructor(place: Place = { position: '' }, storedSteps: readonly bigint[] = []) {
+    let version = 0n;
+    this.#taken = place;
     this.#stored = new Set(storedSteps.map((step) => (version += step)));
   }
 
+  /** The watch has yielded every change up to here. */
+  get taken(): Place {
+    return this.#taken;
+  }
+
   /** The lines of all changes up to here are stored. */
-  get position(): string {
+  get place(): Place {
     return this.#unsent.values().next().value ?? this.#taken;
   }
 
-  /** The stored changes after `position`, as differences, which compress well. */
-  storedSteps(): number[] {
-    const position = Number(this.position);
-    const versions = [...this.#stored].filter((one) => one > position).sort((one, other) => one - other);
+  /** The stored changes after `place`, as differences, which compress well. */
+  storedSteps(): bigint[] {
+    const position = BigInt(this.place.position);
+    const versions = [...this.#stored]
+      .filter((one) => one > position)
+      .sort((one, other) => Number(one - other));
     this.#stored = new Set(versions);
-    return versions.map((version, at) => version - (versions[at - 1] ?? 0));
+    return versions.map((version, at) => version - (versions[at - 1] ?? 0n));
   }
 
-  /** False if this change was taken before. Otherwise `settle` must follow. */
-  take(version: number): boolean {
-    if (this.#stored.has(version) || this.#unsent.has(version)) return false;
+  /** Null if this change was taken before. Otherwise the result must be called once its lines are stored. */
+  take(version: bigint): (() => void) | null {
+    if (this.#stored.has(version) || this.#unsent.has(version)) return null;
     this.#unsent.set(version, this.#taken);
-    return true;
+    return () => {
+      this.#unsent.delete(version);
+      if (this.#stored.size < STORED_MAX) this.#stored.add(version);
+    };
   }
 
-  settle(version: number): void {
-    this.#unsent.delete(version);
-    if (this.#stored.size < STORED_MAX) this.#stored.add(version);
+  /** Keeps `place` from moving on until the result is called. */
+  hold(): () => void {
+    const key = Symbol();
+    this.#unsent.set(key, this.#taken);
+    return () => void this.#unsent.delete(key);
   }
 
   /** Takes a position from `changesOf`, after the changes before it. */
-  advance(position: string): void {
-    if (position === '') return;
-    // A cluster that was restored from a backup uses its versions again.
-    if (Number(position) < Number(this.#taken)) this.#stored.clear();
-    this.#taken = position;
+  advance(position: string, timeMs = 0): void {
+    if (position !== '')
+      this.#taken = { position, timeMs: Math.max(this.#taken.timeMs ?? 0, timeMs) || undefined };
   }
 }

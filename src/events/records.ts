@@ -1,8 +1,9 @@
-// Makes the record of an Event, a failed container or a pod's state.
+// Makes the record of an Event, a failed container, a pod's state or a loss.
 import type { CoreV1Event } from '@kubernetes/client-node';
 import { POD_STATE_LABEL } from '../contract/pod-states.ts';
 import { type Entry, encodeAttribute, encodeResource, piecesOf } from '../shipping/otlp.ts';
 import { sourceOf, workloadOf } from '../shipping/pod-source.ts';
+import { noticeOf } from '../shipping/rejections.ts';
 import { type Settings, type TopicSettings, topicOf } from '../shipping/settings.ts';
 import type { notePod, reportOf } from './pods.ts';
 import type { PodStates } from './states.ts';
@@ -10,7 +11,9 @@ import type { PodStates } from './states.ts';
 type EventReport = ReturnType<typeof reportOf>;
 type FailureReport = ReturnType<typeof notePod>[number];
 type StateReport = ReturnType<PodStates['takeDue']>[number];
-export type Report = EventReport | FailureReport | StateReport;
+type ObjectReport = EventReport | FailureReport | StateReport;
+/** A loss concerns all namespaces, so it names none. */
+export type Report = ObjectReport | { readonly loss: string };
 
 type Attributes = Record<string, string | undefined>;
 type Time = Pick<Entry, 'seconds' | 'nanos'>;
@@ -24,6 +27,7 @@ interface Content {
 }
 
 const STREAM = [encodeAttribute('log.iostream', 'event')];
+const STDERR = [encodeAttribute('log.iostream', 'stderr')];
 const UTC_TIME = /^(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d)(?:\.(\d{1,9}))?Z$/;
 /** Stands for a missing part of a text. */
 const MISSING = '<nil>';
@@ -54,6 +58,12 @@ function containerIn(fieldPath = ''): string | undefined {
 function lastTimeOf({ series, lastTimestamp, eventTime, metadata }: CoreV1Event): Time | null {
   const times = [series?.lastObservedTime, lastTimestamp, eventTime, metadata.creationTimestamp];
   return times.map(timeOf).find((time) => time !== null) ?? null;
+}
+
+/** When the Event last occurred. Null if it has no valid time. */
+export function lastMsOf(event: CoreV1Event): number | null {
+  const time = lastTimeOf(event);
+  return time && 1000 * time.seconds;
 }
 
 function contentOfEvent({ event, hasStates }: EventReport): Content {
@@ -104,13 +114,13 @@ const contentOfState = ({ status }: StateReport): Content => ({
   line: { level: 'debug', msg: status.message, pod_state: status.state, since: status.since },
 });
 
-function contentOf(report: Report): Content {
+function contentOf(report: ObjectReport): Content {
   if ('event' in report) return contentOfEvent(report);
   return 'failure' in report ? contentOfFailure(report) : contentOfState(report);
 }
 
 /** The attributes that the pod's own lines have. */
-function resourceOf(report: Report, clusterName: string): Attributes {
+function resourceOf(report: ObjectReport, clusterName: string): Attributes {
   const { namespace, pod } = report;
   return {
     'k8s.node.name': pod?.node,
@@ -123,7 +133,9 @@ function resourceOf(report: Report, clusterName: string): Attributes {
 }
 
 /** Undefined if the report is not collected. Nodes and volumes have no namespace, so only the pattern `*` includes their Events. */
-export function topicFor(settings: Settings, { namespace, pod }: Report): TopicSettings | undefined {
+export function topicFor(settings: Settings, report: Report): TopicSettings | undefined {
+  if ('loss' in report) return settings.topics[0];
+  const { namespace, pod } = report;
   if (pod?.collect === 'false') return undefined;
   if (namespace) return topicOf(settings, namespace);
   return settings.topics.find(({ included }) => included.includes('*'));
@@ -136,9 +148,13 @@ export function entriesFor(
   mask: (text: string) => string,
   nowMs: number,
 ): Entry[] {
+  const now = { seconds: Math.floor(nowMs / 1000), nanos: (nowMs % 1000) * 1e6 };
+  if ('loss' in report) {
+    const resource = encodeResource({ 'k8s.cluster.name': clusterName || undefined });
+    return [{ resource, attributes: STDERR, ...now, text: noticeOf(report.loss, null) }];
+  }
   const { time, attributes, line } = contentOf(report);
   const resource = encodeResource({ ...resourceOf(report, clusterName), ...attributes });
-  const now = { seconds: Math.floor(nowMs / 1000), nanos: (nowMs % 1000) * 1e6 };
   return piecesOf(mask(jsonOf(line))).map((text) => ({
     resource,
     attributes: STREAM,

@@ -1,55 +1,43 @@
 // Turns the changes of Events and pods into reports, and knows what the next watcher needs in order to neither repeat nor miss one.
 import type { CoreV1Event, KubernetesObject, V1Pod } from '@kubernetes/client-node';
-import type { Change } from '../kubernetes/index.ts';
+import type { News } from '../kubernetes/index.ts';
 import { pause } from '../lib/backoff.ts';
-import { zstdCompressSync, zstdDecompressSync } from '../lib/zlib.ts';
-import type { Mark, OnSettled, Outbox, Parcel } from './outbox.ts';
+import type { Outbox, Parcel } from './outbox.ts';
 import { knownPods, notePod, reportOf } from './pods.ts';
 import { Progress } from './progress.ts';
-import type { Report } from './records.ts';
+import { lastMsOf, type Report } from './records.ts';
+import { packed, type Saved, unpacked } from './saved.ts';
 import { PodStates } from './states.ts';
 
-/**
- * The data of the ConfigMap. It must hold no text of a record, because its readers may lack access to the logs, and an erasure does not
- * reach it.
- */
-export type Saved = {
-  /** The positions of the watches. */
-  readonly events?: string;
-  readonly pods?: string;
-  readonly states?: string;
-  /** An `Ahead`, compressed. */
-  readonly ahead?: string;
-};
-
-/** The stored changes after the positions. They count only with these positions. */
-interface Ahead {
-  readonly positions: readonly [events: string, pods: string];
-  readonly stored: { readonly events: number[]; readonly pods: number[] };
-}
-
 /** What `changesOf` yields. */
-export type Watch<T> = AsyncIterable<[changes: Change<T>[], position: string, list?: number]>;
+export type Watch<T> = AsyncIterable<News<T>>;
+
+export interface WatcherHooks {
+  /** For a damaged part of the saved data, which is then ignored. */
+  readonly onDamage: (error: unknown) => void;
+  /** For a gap in the Events, which also gets a notice in the log. */
+  readonly onLoss: (message: string) => void;
+}
 
 /** For the watch of pods to catch up with an Event about a new pod. */
 const POD_WAIT_MS = 500;
 /** This many reads of Events wait for their pods at the same time, so that the wait does not limit the rate in a storm. */
 const WAITING_READS_MAX = 32;
-/** A ConfigMap holds 1 MiB, of which the states take a quarter. */
-const AHEAD_CHARS_MAX = 700 * 1024;
+/** Kubernetes keeps this much history. If a watch expires sooner, the cluster was quiet, and the list has the few Events since then. */
+const HISTORY_MS = 5 * 60_000;
+/** The time of an Event comes from the clock of its sender. */
+const CLOCK_ERROR_MS = 60_000;
 const { signal: NEVER } = new AbortController();
 
-/** Empty if it does not fit. The next watcher then repeats those changes. */
-function packed(ahead: Ahead): string {
-  const text = zstdCompressSync(Buffer.from(JSON.stringify(ahead))).toString('base64');
-  return text.length <= AHEAD_CHARS_MAX ? text : '';
-}
-
-function unpacked({ events = '', pods = '', ahead }: Saved): Ahead | null {
-  if (!ahead) return null;
-  const all: Ahead = JSON.parse(zstdDecompressSync(Buffer.from(ahead, 'base64')).toString());
-  // Stored data: watchers up to 0.10.0 moved the positions, and left `ahead` unchanged.
-  return all.positions[0] === events && all.positions[1] === pods ? all : null;
+/** Empty if there is nothing to report, or if this change has been reported before. */
+function parcelOf(
+  progress: Progress,
+  { metadata }: KubernetesObject,
+  [first, ...more]: readonly Report[],
+): Parcel[] {
+  if (first === undefined) return [];
+  const onSettled = progress.take(BigInt(metadata?.resourceVersion ?? ''));
+  return onSettled ? [{ reports: [first, ...more], onSettled }] : [];
 }
 
 export class Watcher {
@@ -58,72 +46,91 @@ export class Watcher {
   /** False while the watch of pods lists them or waits for the outbox: what is known of them may be stale then. */
   isCurrent = false;
   readonly #outbox: Outbox;
+  readonly #hooks: WatcherHooks;
   readonly #known = knownPods();
   readonly #states = new PodStates();
-  readonly #progress: { readonly events: Progress; readonly pods: Progress };
+  /** A restore of etcd replaces these, because the cluster then uses its versions again. */
+  #events: Progress;
+  #pods: Progress;
+  /** In the list after a restore, earlier Events are from the backup, and were reported before. */
+  #newSinceMs = 0;
+  /** Set while the watch of pods is interrupted. */
+  #podsResumed: PromiseWithResolvers<void> | null = null;
   /** The states as they were when all their lines were last stored. */
   #savedStates: string;
   #unsentStates = 0;
   #isStopping = false;
 
-  /** A damaged part of `saved` is reported and ignored. */
-  constructor(saved: Saved, outboxFor: (onSettled: OnSettled) => Outbox, onDamage: (error: unknown) => void) {
+  constructor(saved: Saved, outbox: Outbox, hooks: WatcherHooks) {
     const attempt = <T>(read: () => T): T | null => {
       try {
         return read();
       } catch (error) {
-        onDamage(error);
+        hooks.onDamage(error);
         return null;
       }
     };
     attempt(() => this.#states.restore(saved.states ?? '[]'));
     const ahead = attempt(() => unpacked(saved));
+    const timeMs = Date.parse(saved.eventsTime ?? '') || undefined;
     this.#savedStates = this.#states.saved;
-    this.#progress = {
-      events: new Progress(saved.events, ahead?.stored.events),
-      pods: new Progress(saved.pods, ahead?.stored.pods),
-    };
-    this.#outbox = outboxFor((mark) => this.#settle(mark));
+    this.#events = new Progress({ position: saved.events ?? '', timeMs }, ahead?.stored.events);
+    this.#pods = new Progress({ position: saved.pods ?? '' }, ahead?.stored.pods);
+    this.#outbox = outbox;
+    this.#hooks = hooks;
   }
 
   saved(): Saved {
-    const { events, pods } = this.#progress;
+    const [{ position: events, timeMs }, { position: pods }] = [this.#events.place, this.#pods.place];
     if (this.#unsentStates === 0) this.#savedStates = this.#states.saved;
-    const stored = { events: events.storedSteps(), pods: pods.storedSteps() };
+    const stored = { events: this.#events.storedSteps(), pods: this.#pods.storedSteps() };
     const isAhead = stored.events.length + stored.pods.length > 0;
     return {
-      events: events.position,
-      pods: pods.position,
+      events,
+      pods,
+      ...(timeMs !== undefined && { eventsTime: new Date(timeMs).toISOString() }),
       states: this.#savedStates,
-      ...(isAhead && { ahead: packed({ positions: [events.position, pods.position], stored }) }),
+      ...(isAhead && { ahead: packed({ positions: [events, pods], stored }) }),
     };
   }
 
   async follow(pods: Watch<V1Pod>, events: Watch<CoreV1Event>): Promise<void> {
-    for await (const [changes, position, list] of pods) {
+    for await (const [changes, position, list, gap] of pods) {
       if (this.#isStopping) return;
       this.isCurrent = false;
+      if (gap) this.interruptPods();
+      if (gap === 'restored') this.#pods = new Progress();
       const parcels = changes.flatMap((change) => {
         const failures = notePod(this.#known, change);
         this.#states.notePod(change, Date.now(), failures.length > 0, list);
-        return this.#parcelOf('pods', change.object, failures);
+        return parcelOf(this.#pods, change.object, failures);
       });
-      this.#progress.pods.advance(position);
+      this.#pods.advance(position);
       if (position && list !== undefined) this.#states.endList(list, Date.now());
       await this.#outbox.add(parcels);
       if (!position) continue;
       this.isCurrent = true;
+      this.#podsResumed?.resolve();
+      this.#podsResumed = null;
       // Events need their pods, so they wait for the end of the list.
       if (!this.isListed) void this.#followEvents(events);
       this.isListed = true;
     }
   }
 
+  /** Until the watch of pods goes on, Events about unknown pods wait, because such a pod may have opted out. */
+  interruptPods(): void {
+    this.#podsResumed ??= Promise.withResolvers();
+  }
+
   async sendStates(): Promise<void> {
     if (!this.isCurrent || this.#isStopping) return;
     const due = this.#states.takeDue(Date.now());
     this.#unsentStates += due.length;
-    await this.#outbox.add(due.map((report) => ({ mark: ['states', 0], reports: [report] })));
+    const onSettled = (): void => {
+      this.#unsentStates -= 1;
+    };
+    await this.#outbox.add(due.map((report) => ({ reports: [report], onSettled })));
   }
 
   /** Afterwards `saved` is final. */
@@ -134,41 +141,56 @@ export class Watcher {
 
   async #followEvents(watch: Watch<CoreV1Event>): Promise<void> {
     const reads: Promise<void>[] = [];
-    for await (const [changes, position] of watch) {
-      const events = changes.flatMap(({ type, object }) =>
+    for await (const news of watch) {
+      const readMs = Date.now();
+      const events = news[0].flatMap(({ type, object }) =>
         type === 'OLD' || type === 'DELETED' ? [] : object,
       );
       const lacksPod = events.some((event) => reportOf(this.#known, event).pod === undefined);
-      const turn = Promise.all([reads.at(-1), lacksPod && pause(POD_WAIT_MS, NEVER)]);
-      reads.push(turn.then(() => this.#sendEvents(events, position)));
+      const turn = Promise.all([reads.at(-1), lacksPod && this.#waitForPods()]);
+      reads.push(turn.then(() => this.#sendEvents(events, news, readMs)));
       if (reads.length >= WAITING_READS_MAX) await reads.shift();
       if (this.#isStopping) return;
     }
   }
 
-  async #sendEvents(events: readonly CoreV1Event[], position: string): Promise<void> {
+  async #waitForPods(): Promise<void> {
+    await pause(POD_WAIT_MS, NEVER);
+    if (this.#podsResumed === null) return;
+    await this.#podsResumed.promise;
+    await this.#waitForPods();
+  }
+
+  async #sendEvents(read: readonly CoreV1Event[], news: News<CoreV1Event>, readMs: number): Promise<void> {
     if (this.#isStopping) return;
-    for (const event of events) this.#states.noteEvent(event);
-    const parcels = events.flatMap((event) =>
-      this.#parcelOf('events', event, [reportOf(this.#known, event)]),
+    const [changes, position, list, gap] = news;
+    const { taken } = this.#events;
+    if (gap === 'restored') {
+      this.#events = new Progress({ ...taken, position: '' });
+      this.#newSinceMs = (taken.timeMs ?? 0) - CLOCK_ERROR_MS;
+    }
+    const parcels = gap ? this.#noticeOfGap(taken.timeMs ?? readMs, readMs) : [];
+    const events = read.filter(
+      (event) => this.#newSinceMs <= 0 || (lastMsOf(event) ?? readMs) >= this.#newSinceMs,
     );
-    this.#progress.events.advance(position);
+    if (position) this.#newSinceMs = 0;
+    for (const event of events) {
+      this.#states.noteEvent(event);
+      parcels.push(...parcelOf(this.#events, event, [reportOf(this.#known, event)]));
+    }
+    // A watch can be far behind, so its changes show only that it has come as far as their own times.
+    const isPresent = list === undefined ? changes.length === 0 : position !== taken.position;
+    const newestMs = events.reduce((newest, event) => Math.max(newest, lastMsOf(event) ?? 0), 0);
+    this.#events.advance(position, isPresent ? readMs : Math.min(newestMs, readMs));
     await this.#outbox.add(parcels);
   }
 
-  /** Empty if there is nothing to report, or if this change has been reported before. */
-  #parcelOf(
-    source: 'events' | 'pods',
-    { metadata }: KubernetesObject,
-    [first, ...more]: readonly Report[],
-  ): Parcel[] {
-    const version = Number(metadata?.resourceVersion);
-    if (first === undefined || !this.#progress[source].take(version)) return [];
-    return [{ mark: [source, version], reports: [first, ...more] }];
-  }
-
-  #settle([source, version]: Mark): void {
-    if (source === 'states') this.#unsentStates -= 1;
-    else this.#progress[source].settle(version);
+  /** Empty if the gap is too short to have hidden an Event. */
+  #noticeOfGap(sinceMs: number, nowMs: number): Parcel[] {
+    if (nowMs - sinceMs <= HISTORY_MS) return [];
+    const since = new Date(sinceMs).toISOString();
+    const loss = `Kubernetes no longer has the changes since ${since}, so Events and container failures may be missing`;
+    this.#hooks.onLoss(loss);
+    return [{ reports: [{ loss }], onSettled: this.#events.hold() }];
   }
 }

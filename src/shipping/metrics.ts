@@ -4,7 +4,7 @@ import { Counter, Gauge, Registry } from 'prom-client';
 import type { Settings } from './settings.ts';
 
 /** Why log lines were lost. */
-export const LOSS_REASONS = ['backlog', 'deleted', 'damaged', 'rejected', 'masked'] as const;
+export const LOSS_REASONS = ['backlog', 'deleted', 'damaged', 'rejected', 'masked', 'expired'] as const;
 export type LossReason = (typeof LOSS_REASONS)[number];
 
 /** What only a node's collector has. */

@@ -188,6 +188,44 @@ test('a restart, a forgotten history and a refused topic neither repeat nor lose
   assert.equal((await stored(1, 'late')).length, 1);
 });
 
+test('Events go on after a restore of etcd, and a long absence is reported as a loss', async (t) => {
+  const { kube, events, stored } = await setUp(t);
+  const now = () => ({ lastTimestamp: new Date().toISOString() });
+  const losses = async () =>
+    (await events.samples('distributed_logger_collector_losses_total')).reduce((sum, one) => sum + one);
+  kube.put('events', event('shop/Service/web', 'InBackup'));
+  const backup = kube.version;
+  for (let n = 0; n < 10; n++) kube.put('pods', pod(`shop/quiet-${n}`));
+  kube.put('events', event('shop/Service/web', 'Before', now()));
+  events.start();
+  await stored(2);
+
+  kube.restore(backup);
+  kube.put('pods', crashed('shop/job'));
+  kube.put('events', event('shop/Service/web', 'After', now()));
+  await stored(4);
+
+  await events.stop('SIGTERM');
+  kube.compact(() => kube.put('events', event('shop/Service/web', 'Rollout', now())));
+  events.start();
+  const reasons = (await stored(5)).map((row) => lineOf(row).reason);
+  assert.deepEqual(
+    [reasons.sort(), await losses()],
+    [['After', 'Before', 'Error', 'InBackup', 'Rollout'], 0],
+  );
+
+  await events.stop('SIGTERM');
+  kube.positions.eventsTime = FINISHED_AT;
+  kube.compact(() => kube.put('pods', pod('shop/quiet-0')));
+  events.start();
+  const [notice] = await stored(1, 'pods', 'source:=distributed-logger-collector level:error');
+  assert.match(
+    notice.value,
+    /Log lines were lost: Kubernetes no longer has the changes since 2026-01-31T12:00:00/,
+  );
+  assert.equal(await losses(), 1);
+});
+
 test('a stuck pod is in trouble until it recovers or is deleted, also while no watcher runs', async (t) => {
   const { api, kube, events, stored } = await setUp(t, { mask: { presets: ['passwords'] } });
   await using client = new LogClient({ target: api });

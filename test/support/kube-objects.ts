@@ -64,7 +64,7 @@ export class KubeObjects extends FakeApiServer {
   /** The oldest resourceVersion that is still known. */
   #compacted = 0;
   readonly #history: { resource: string; type: string; key: string; text: string }[] = [];
-  readonly #watches = new Map<ServerResponse, string>();
+  readonly #watches = new Map<ServerResponse, { resource: string; from: number }>();
 
   constructor() {
     super('logs');
@@ -98,7 +98,8 @@ export class KubeObjects extends FakeApiServer {
     const text = JSON.stringify({ metadata: { ...metadata, resourceVersion }, ...rest });
     this.#history.push({ resource, type, key: `${metadata.namespace}/${metadata.name}`, text });
     for (const [watch, watched] of this.#watches)
-      if (watched === resource) watch.write(`{"type":"${type}","object":${text}}\n`);
+      if (watched.resource === resource && this.#history.length > watched.from)
+        watch.write(`{"type":"${type}","object":${text}}\n`);
   }
 
   /** Ends the watches, makes the changes, and forgets how they came. */
@@ -107,6 +108,13 @@ export class KubeObjects extends FakeApiServer {
     this.#watches.clear();
     change();
     this.#compacted = this.#history.length;
+  }
+
+  /** Goes back to an earlier version, as a restore of etcd does. */
+  restore(version: string): void {
+    for (const watch of this.#watches.keys()) watch.destroy();
+    this.#watches.clear();
+    this.#history.length = Number(version);
   }
 
   #list(resource: string, version: number, url: URL): Answer {
@@ -130,7 +138,8 @@ export class KubeObjects extends FakeApiServer {
     response.flushHeaders();
     for (const { type, text } of this.#history.slice(version).filter((one) => one.resource === resource))
       response.write(`{"type":"${type}","object":${text}}\n`);
-    this.#watches.set(response, resource);
+    // As in Kubernetes, a watch from a version in the future is accepted.
+    this.#watches.set(response, { resource, from: version });
     response.on('close', () => this.#watches.delete(response));
   }
 }

@@ -4,7 +4,8 @@ import { EventEmitter, on, once } from 'node:events';
 import { describe, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Outbox } from '../../../src/events/outbox.ts';
-import { type Saved, Watcher } from '../../../src/events/watcher.ts';
+import { packed, type Saved } from '../../../src/events/saved.ts';
+import { Watcher } from '../../../src/events/watcher.ts';
 import { zstdDecompressSync } from '../../../src/lib/zlib.ts';
 import { entriesOf } from '../../../src/shipping/otlp.ts';
 import { eventually } from '../../support/eventually.ts';
@@ -19,6 +20,12 @@ const topic = (name: string, included: string[], excluded: string[] = []) => ({
 });
 const settings = { clusterName: '', topics: [topic('pods', ['*'], ['bank']), topic('money', ['bank'])] };
 
+function reasonOf(text: string): string {
+  if (text.startsWith('level=error source=distributed-logger-collector ')) return 'notice';
+  const { reason, pod_state } = JSON.parse(text);
+  return reason ?? pod_state;
+}
+
 /** Like the real ones, these loggers recognize a retry only by its bytes. */
 class FakeLoggers {
   readonly reasons: string[] = [];
@@ -31,7 +38,7 @@ class FakeLoggers {
     const fault = this.faults[topic];
     if (fault !== 'refused' && !this.requests.has(request.body.toString('hex'))) {
       this.requests.add(request.body.toString('hex'));
-      this.reasons.push(...entriesOf(request).map(({ text }) => JSON.parse(text).reason));
+      this.reasons.push(...entriesOf(request).map(({ text }) => reasonOf(text)));
     }
     if (fault) await once(this.#responses, 'respond', { signal });
     signal.throwIfAborted();
@@ -48,12 +55,16 @@ class FakeLoggers {
   }
 }
 
-const changeOf = (object, version: number) => ({
+const changeOf = (object, version: number | bigint) => ({
   type: 'MODIFIED',
   object: { ...object, metadata: { ...object.metadata, resourceVersion: String(version) } },
 });
-const eventAt = (version: number, namespace = 'shop', more = {}) =>
+const eventAt = (version: number | bigint, namespace = 'shop', more = {}) =>
   changeOf(event(`${namespace}/Service/web`, `E${version}`, more), version);
+
+const PRIVATE = pod('shop/private', [], {
+  metadata: { annotations: { 'distributed-logger/collect': 'false' } },
+});
 
 function start(
   loggers: FakeLoggers,
@@ -61,15 +72,19 @@ function start(
   events = null,
   stopWait = { sendingMs: 200, responseMs: 200 },
 ) {
-  const damage = [];
+  const [damage, losses] = [[], []];
   const parts = { settings, mask: (text) => text, sender: loggers, metrics: null, warn: assert.fail };
-  const outboxFor = (onSettled) => new Outbox({ ...parts, onSettled, stopWait } as never);
-  const watcher = new Watcher(saved, outboxFor, (error) => damage.push(error));
+  const hooks = { onDamage: (error) => damage.push(error), onLoss: (message) => losses.push(message) };
+  const watcher = new Watcher(saved, new Outbox({ ...parts, stopWait } as never), hooks);
   const watches = new EventEmitter();
   void watcher.follow(on(watches, 'pods') as never, events ?? on(watches, 'events'));
   watches.emit('pods', [], saved.pods ?? '1', 1);
-  const stop = () => watcher.stop().then(() => watcher.saved());
-  return { watcher, watches, stop, damage };
+  async function stop() {
+    await watcher.stop();
+    const { eventsTime, ...others } = watcher.saved();
+    return others;
+  }
+  return { watcher, watches, stop, damage, losses };
 }
 
 describe('the watcher', { concurrency: true }, () => {
@@ -171,10 +186,192 @@ describe('the watcher', { concurrency: true }, () => {
     assert.deepEqual(loggers.reasons, ['E11', 'E12']);
   });
 
+  test('a change whose line waits is not taken again', async () => {
+    const loggers = new FakeLoggers();
+    const { watches, stop } = start(loggers);
+    watches.emit('events', [eventAt(7)], '');
+    watches.emit('events', [eventAt(7), eventAt(8)], '8');
+    await loggers.has(2);
+    await stop();
+    assert.deepEqual(loggers.reasons, ['E7', 'E8']);
+  });
+
+  test('an Event that is old or not collected has no record, and does not hold the position', async () => {
+    const loggers = new FakeLoggers();
+    const { watches, stop } = start(loggers, { events: '10' });
+    watches.emit('pods', [changeOf(PRIVATE, 2)], '2');
+    const events = [
+      { ...eventAt(9), type: 'OLD' },
+      changeOf(event('shop/Pod/private', 'Started'), 11),
+      eventAt(12),
+    ];
+    watches.emit('events', events, '12', 1);
+    await loggers.has(1);
+    assert.equal((await stop()).events, '12');
+    assert.deepEqual(loggers.reasons, ['E12']);
+  });
+
+  /** What happens to the watch of pods, and whether that interrupts it for longer than the usual wait. */
+  const DELAYS = {
+    'is a little behind': [() => {}, false],
+    'has failed': [({ watcher }) => watcher.interruptPods(), true],
+    'lists them again': [({ watches }) => watches.emit('pods', [], '', 2, 'expired'), true],
+  } as const;
+  for (const [name, [happen, isInterrupted]] of Object.entries(DELAYS))
+    test(`an Event waits for its pod's opt-out while the watch of pods ${name}, and later ones wait behind it`, async () => {
+      const loggers = new FakeLoggers();
+      const started = start(loggers, { events: '10' });
+      const { watcher, watches, stop } = started;
+      await eventually('the pods are listed', () => watcher.isListed);
+      happen(started);
+      watches.emit('events', [changeOf(event('shop/Pod/private', 'Started'), 11)], '11');
+      watches.emit('events', [eventAt(12)], '12');
+      await sleep(isInterrupted ? 700 : 20);
+      assert.equal(watcher.saved().events, '10');
+      if (isInterrupted) {
+        watches.emit('pods', [], '2');
+        await sleep(20);
+      }
+      watches.emit('pods', [changeOf(PRIVATE, 3)], '3');
+      await loggers.has(1);
+      await stop();
+      assert.deepEqual(loggers.reasons, ['E12']);
+    });
+
+  test('Events wait for the end of the first list of pods', async () => {
+    const watcher = new Watcher({}, { add: async () => {} } as never, null);
+    const events = { [Symbol.asyncIterator]: () => assert.fail('the Events are read') };
+    await watcher.follow([[[], '', 1]] as never, events);
+    assert.deepEqual([watcher.isListed, watcher.isCurrent], [false, false]);
+  });
+
+  test('a stop leaves the changes that arrive during it to the next watcher', async () => {
+    const loggers = new FakeLoggers();
+    const { watcher, watches, stop } = start(loggers, { events: '10' });
+    await eventually('the pods are listed', () => watcher.isListed);
+    const saved = await stop();
+    watches.emit('pods', [], '2');
+    watches.emit('events', [], '11');
+    await sleep(20);
+    assert.deepEqual(watcher.saved(), saved);
+  });
+
+  test('the stored changes count only with the positions that they were saved with', async () => {
+    const loggers = new FakeLoggers();
+    const ahead = packed({ positions: ['9', '1'], stored: { events: [11n], pods: [] } });
+    const { watches, stop } = start(loggers, { events: '10', pods: '1', ahead });
+    watches.emit('events', [eventAt(11), eventAt(12)], '12');
+    await loggers.has(1);
+    await stop();
+    assert.deepEqual(loggers.reasons, ['E11', 'E12']);
+  });
+
   test('damaged parts of the ConfigMap are reported, and the positions still count', async () => {
     const { stop, damage } = start(new FakeLoggers(), { events: '4', states: '{', ahead: 'AAAA' });
     assert.equal((await stop()).events, '4');
     assert.equal(damage.length, 2);
+  });
+});
+
+const MINUTE_MS = 60_000;
+const ago = (minutes: number): string => new Date(Date.now() - minutes * MINUTE_MS).toISOString();
+const eventOf = (version: number, minutesAgo: number, more = {}) =>
+  eventAt(version, 'shop', { lastTimestamp: ago(minutesAgo), ...more });
+
+describe('a gap in the watch of Events', { concurrency: true }, () => {
+  /** The age of the saved position in minutes, what the watch yields before it expires, and whether that is a loss. */
+  const GAPS = {
+    'after a rollout in a quiet cluster': [4, [], false],
+    'after a long absence': [6, [], true],
+    'after an upgrade, which leaves no time': [null, [], false],
+    'after a quiet watch': [60, [[[], '10']], false],
+    'after a list of the present': [60, [[[], '11', 1]], false],
+    'after a list of the saved position': [60, [[[], '10', 1]], true],
+    'after a new Event': [60, [[[eventOf(11, 1)], '11']], false],
+    'after an Event from a clock that is behind': [1, [[[eventOf(11, 60)], '11']], false],
+    'of a watch that is far behind': [
+      60,
+      [[[eventOf(11, 30), { ...eventOf(12, 0), type: 'DELETED' }], '12']],
+      true,
+    ],
+  } as const;
+  for (const [name, [minutes, before, isLoss]] of Object.entries(GAPS))
+    test(`${name} is ${isLoss ? 'reported once' : 'no loss'}`, async () => {
+      const loggers = new FakeLoggers();
+      const { watches, stop, losses } = start(loggers, {
+        events: '10',
+        ...(minutes && { eventsTime: ago(minutes) }),
+      });
+      for (const news of before) watches.emit('events', ...news);
+      watches.emit('events', [], '', 2, 'expired');
+      watches.emit('events', [eventOf(20, 0)], '20', 2);
+      await eventually('the list is stored', () => loggers.reasons.includes('E20'));
+      await stop();
+      const notices = loggers.reasons.filter((reason) => reason === 'notice');
+      assert.deepEqual([notices.length, losses.length], isLoss ? [1, 1] : [0, 0]);
+    });
+
+  test('is reported by the next watcher if its notice was not stored', async () => {
+    const loggers = new FakeLoggers();
+    loggers.faults = { pods: 'refused' };
+    const saved = { events: '10', pods: '1', eventsTime: ago(60), states: '[]' };
+    const { watcher, watches, stop, losses } = start(loggers, saved);
+    watches.emit('events', [], '20', 1, 'expired');
+    await eventually('the loss is found', () => losses.length > 0);
+    await stop();
+    assert.deepEqual(watcher.saved(), saved);
+    assert.ok(losses[0].includes(saved.eventsTime), losses[0]);
+  });
+
+  test('is not hidden by an Event from a clock that is ahead', async () => {
+    const loggers = new FakeLoggers();
+    const { watcher, watches, stop } = start(loggers, { events: '10' });
+    watches.emit('events', [eventOf(11, -600)], '11');
+    await loggers.has(1);
+    await stop();
+    assert.ok(Date.parse(watcher.saved().eventsTime) <= Date.now());
+  });
+});
+
+describe('the versions of changes', { concurrency: true }, () => {
+  test('are used again after a restore, whose old Events are not repeated', async () => {
+    const loggers = new FakeLoggers();
+    loggers.faults = { money: 'unanswered' };
+    const { watches, stop } = start(loggers, { events: '10', pods: '10' });
+    const failed = (name: string) =>
+      changeOf(pod(`shop/${name}`, [containerStatus(0, ended(name, 1, name))]), 11);
+    watches.emit('pods', [failed('before')], '11');
+    watches.emit('events', [eventAt(11, 'bank'), eventOf(12, 0)], '50');
+    await loggers.has(3);
+    const anew = (version: number, minutesAgo: number) =>
+      eventOf(version, minutesAgo, { reason: `new ${version}` });
+    watches.emit('pods', [failed('after')], '11', 2, 'restored');
+    watches.emit('events', [eventOf(3, 30), anew(7, 0.5)], '', 2, 'restored');
+    watches.emit('events', [eventOf(4, 30)], '8', 2);
+    await loggers.has(5);
+    // The response for the earlier version 11 must not stand for the new one.
+    loggers.respond();
+    await sleep(50);
+    watches.emit('events', [anew(11, 0), anew(12, 30)], '12');
+    await loggers.has(7);
+    assert.partialDeepStrictEqual(await stop(), { events: '12', pods: '11' });
+    assert.deepEqual(loggers.reasons.sort(), ['E11', 'E12', 'after', 'before', 'new 11', 'new 12', 'new 7']);
+  });
+
+  test('may have 19 digits, also in the ConfigMap', async () => {
+    const loggers = new FakeLoggers();
+    const events = Array.from({ length: 10 }, (_, at) => eventAt(1767225600000000001n + BigInt(at)));
+    const first = start(loggers, { events: '1767225600000000000' });
+    first.watches.emit('events', events.slice(3, 6), '');
+    await loggers.has(3);
+    const second = start(loggers, await first.stop());
+    second.watches.emit('events', events, '1767225600000000010');
+    await loggers.has(10);
+    await second.stop();
+    assert.deepEqual(
+      loggers.reasons.sort(),
+      events.map(({ object }) => object.reason),
+    );
   });
 });
 
@@ -202,4 +399,55 @@ test('a storm during an outage fills a bounded queue, and the next watcher reads
   const expected = Array.from({ length: COUNT }, (_, at) => `E${at + 1}`);
   assert.deepEqual(loggers.reasons, expected);
   assert.ok(loggers.requests.size < COUNT / 10);
+});
+
+describe('the state of a pod', () => {
+  const unplaced = changeOf(pod('shop/web', [], { spec: { nodeName: undefined } }), 2);
+
+  /** Resolves when the pod's state is due. */
+  async function startStuck(t, loggers: FakeLoggers) {
+    t.mock.timers.enable({ apis: ['Date'], now: Date.now() });
+    const started = start(loggers);
+    started.watches.emit('pods', [unplaced], '2');
+    await sleep(1);
+    t.mock.timers.tick(MINUTE_MS);
+    return started;
+  }
+
+  test('is saved only once its line is stored', async (t) => {
+    const loggers = new FakeLoggers();
+    loggers.faults = { pods: 'unanswered' };
+    const { watcher, stop } = await startStuck(t, loggers);
+    await watcher.sendStates();
+    await loggers.has(1);
+    assert.equal(watcher.saved().states, '[]');
+    loggers.respond();
+    assert.match((await stop()).states, /unscheduled/);
+  });
+
+  test('gets no line in the middle of a list, which may show that it is over', async (t) => {
+    const loggers = new FakeLoggers();
+    const { watcher, watches, stop } = await startStuck(t, loggers);
+    watches.emit('pods', [], '', 2);
+    await sleep(1);
+    await watcher.sendStates();
+    await stop();
+    assert.deepEqual(loggers.reasons, []);
+  });
+
+  test('is not taken for deleted before the end of a list', async (t) => {
+    const loggers = new FakeLoggers();
+    const { watcher, watches, stop } = await startStuck(t, loggers);
+    watches.emit('pods', [], '', 2);
+    watches.emit('pods', [unplaced], '3', 2);
+    await sleep(1);
+    await watcher.sendStates();
+    await stop();
+    assert.deepEqual(loggers.reasons, ['unscheduled']);
+  });
+});
+
+test('stored changes that do not fit into the ConfigMap are left out', () => {
+  const events = Array.from({ length: 100_000 }, () => randomBytes(8).readBigUInt64LE());
+  assert.equal(packed({ positions: ['', ''], stored: { events, pods: [] } }), '');
 });
