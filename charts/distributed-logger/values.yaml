@@ -332,6 +332,8 @@ collector:
   queueBytes: 256Mi
   # Host directory in which the collector stores its queue and its read positions in the log files. Empty: both are lost when the pod is deleted, and the next pod sends all lines in the log files again.
   hostPath: /var/lib/distributed-logger
+  # Host directory in which the kubelet keeps the log files of pods. Change it if you have set podLogsDir in the kubelet's configuration.
+  podLogsDir: /var/log/pods
   # Host directory that contains the actual log files when the container runtime is Docker, as on minikube and Docker Desktop. auto: /var/lib/docker/containers, unless hostPath is empty. Empty: use this if no node runs Docker.
   dockerPath: auto
   tokenSecret:

@@ -90,6 +90,17 @@ describe('the collector in the chart', () => {
     assert.equal(await mounted({ dockerPath: '/docker', hostPath: '' }), '/docker');
   });
 
+  it('mounts and reads the kubelet’s podLogsDir under its own path, which the warnings name', async () => {
+    const objects = await collected({ collector: { podLogsDir: '/data/pods/' } });
+    const { volumes, containers } = podOf(objects).spec;
+    const logsIn = (list) => list.find(({ name }) => name === 'logs');
+    const { logsDirectory } = JSON.parse(get(objects, 'ConfigMap', `${NAME}-collector`).data['config.json']);
+    assert.deepEqual(
+      [logsIn(volumes).hostPath.path, logsIn(containers[0].volumeMounts).mountPath, logsDirectory],
+      Array(3).fill('/data/pods'),
+    );
+  });
+
   it('writes to no directory of the node without a hostPath, and keeps a named PriorityClass', async () => {
     const objects = await collected({ collector: { hostPath: '', priority: 5, priorityClassName: 'mine' } });
     const { volumes, priorityClassName } = podOf(objects).spec;
