@@ -85,7 +85,8 @@ class Program {
     const child = this.#child;
     if (child === null) return;
     this.#child = null;
-    child.kill('SIGTERM');
+    // After SIGTERM, a collector goes on until its pod is being deleted, which an edit does not cause.
+    child.kill(timeoutMs === undefined ? 'SIGTERM' : 'SIGINT');
     const timer = timeoutMs === undefined ? undefined : setTimeout(() => child.kill('SIGKILL'), timeoutMs);
     await once(child, 'close');
     clearTimeout(timer);

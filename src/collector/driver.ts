@@ -10,8 +10,10 @@ interface DriverParts extends SendingParts {
   readonly queue: Queue;
 }
 
-/** For reading what only this process still has, and then for sending it. Kubernetes kills the pod after 30 s. */
-const STOP_WAIT = { readingMs: 20_000, sendingMs: 2000, responseMs: 2000 };
+/** For sending, after the reading has ended. */
+const STOP_WAIT = { sendingMs: 2000, responseMs: 2000 };
+/** So many containers are named in the warning of a stop. */
+const NAMED_MAX = 20;
 /** The queue of a former topic goes first, because it may end up in a current one. */
 const FORMER_WAIT_MS = 30_000;
 
@@ -33,13 +35,24 @@ export class Driver {
     this.#step();
   }
 
-  async stop(): Promise<void> {
+  /** Spends up to `readingMs` on what only this process still has. */
+  async stop(readingMs: number): Promise<void> {
+    const { queue } = this;
     this.#isStopping = true;
     this.#cancel();
     const startedMs = performance.now();
-    this.collector.stop(startedMs, () => performance.now() - startedMs < STOP_WAIT.readingMs);
+    const unread = this.collector.stop(startedMs, () => performance.now() - startedMs < readingMs);
     this.#startSending();
     await this.#loop.stop(STOP_WAIT);
+    const queuedBytes = queue.topics.reduce((sum, topic) => sum + queue.bytesOf(topic), 0);
+    if (queuedBytes === 0 && unread.length === 0) return;
+    const named = unread
+      .slice(0, NAMED_MAX)
+      .map(([key, { unreadBytes }]) => `; ${key}: ${unreadBytes} bytes`);
+    this.#parts.warn(
+      'the collector stops with unsent lines, which the next collector on this node sends or reports as lost',
+      `${queuedBytes} bytes are in the queue, and ${unread.length} containers have unread lines${named.join('')}`,
+    );
   }
 
   #step(): void {

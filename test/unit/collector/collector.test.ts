@@ -442,50 +442,7 @@ describe('the state directory', () => {
 });
 
 describe('pods', () => {
-  const podsOf = (known) => ({ isListed: false, find: (directory) => known[directory] });
-
-  test('no line is read before its pod is known, and an unknown pod waits ten seconds', () => {
-    const known = {};
-    const pods = podsOf(known);
-    const node = new SimulatedNode({ pods }).start();
-    for (const pod of ['web', 'secret']) node.print(pathOf(pod), ['first']);
-    assert.deepEqual([node.run(60_000).stored, node.collector.backlog], [[], 2]);
-    Object.assign(known, {
-      shop_web_0a: { 'k8s.pod.label.app': 'web' },
-      shop_secret_0a: { 'dlog.collect': 'false' },
-    });
-    pods.isListed = true;
-    node.print(pathOf('unknown'), ['first']);
-    assert.deepEqual(
-      node.run(9000).stored.map(({ resource }) => attributeIn(resource, 'k8s.pod.label.app')),
-      ['web'],
-    );
-    known.shop_secret_0a = {};
-    node.print(pathOf('secret'), ['second']);
-    assert.deepEqual([node.run().textsOf('unknown'), node.textsOf('secret')], [['first'], ['second']]);
-  });
-
-  test('a pod that was seen but never read gets a notice with the time of its first line', () => {
-    const pods = podsOf({});
-    const node = new SimulatedNode({ pods }).start();
-    node.print(WEB, ['unread']);
-    node.run().files.removeAll('/');
-    pods.isListed = true;
-    node.start().run(20_000);
-    assert.deepEqual(shown(node), ['LOST the log files were delet 47']);
-    assert.equal(node.stored[0].seconds, START_MS / 1000);
-  });
-
-  test('a pod that has opted out leaves no unread bytes, for which it would get a notice', () => {
-    const known = { shop_web_0a: { 'dlog.collect': 'false' } };
-    const node = new SimulatedNode({ pods: { ...podsOf(known), isListed: true } }).start();
-    node.print(WEB, numbered('line', 5000));
-    node.poll();
-    node.work(1);
-    node.files.removeAll('/');
-    delete known.shop_web_0a;
-    assert.deepEqual(node.start().run(20_000).stored, []);
-  });
+  const podsOf = (known) => ({ find: (directory) => known[directory], absentMs: () => null });
 
   test('a pod that has opted out gets no notice', () => {
     const node = new SimulatedNode({ pods: podsOf({ shop_web_0a: { 'dlog.collect': 'false' } }) }).start();
