@@ -19,6 +19,14 @@ change_node() {
       ;;
     hang) kill -STOP "$(<"$state/log/kubelet-$n.pid")" ;;
     wake) kill -CONT "$(<"$state/log/kubelet-$n.pid")" ;;
+    move-logs)
+      restart_kubelet "$n" moved-pods
+      echo "$state/node-$n/moved-pods"
+      ;;
+    restore-logs)
+      restart_kubelet "$n" pods
+      rm -rf "$state/node-$n/moved-pods"
+      ;;
     *) usage ;;
   esac
 }
@@ -32,7 +40,7 @@ needs_mount_namespace() { ! is_at_least "$kubernetes_version" 1.30; }
 
 start_node() {
   local n=$1 name=node-$1 folder=$state/node-$1
-  local enter=(nsenter --net="/run/netns/lab-node-$n" --) new_mounts=() same_mounts=()
+  local enter=(nsenter --net="/run/netns/lab-node-$n" --) new_mounts=()
   mkdir -p "$folder/cni" "$folder/kubelet" "$folder/manifests" "$folder/pods" /var/log/pods
   [ -f "$pki/$name.crt" ] || make_certificate "$name" "/O=system:nodes/CN=system:node:$name"
   make_kubeconfig "$folder/kubeconfig" "$name"
@@ -50,13 +58,28 @@ start_node() {
     sleep 0.1
   done
   node_images "$n" ls -q | grep -qF "$pause_image" || node_images "$n" import "$state/pause.tar" >/dev/null
+  start_kubelet "$n"
+  start "kube-proxy-$n" "${enter[@]}" "$kubernetes/bin/kube-proxy" --kubeconfig="$kubeconfig" \
+    --hostname-override="$name" --proxy-mode=iptables --cluster-cidr="$pod_cidr" --conntrack-max-per-core=0 \
+    --healthz-bind-address=127.0.0.1:10256
+}
+
+start_kubelet() {
+  local n=$1 name=node-$1 folder=$state/node-$1
+  local enter=(nsenter --net="/run/netns/lab-node-$n" --) same_mounts=()
   if needs_mount_namespace; then same_mounts=(nsenter --mount --target "$(<"$state/log/containerd-$n.pid")" --); fi
   start "kubelet-$n" "${enter[@]}" "${same_mounts[@]}" "$kubernetes/bin/kubelet" --config="$folder/kubelet.yaml" \
     --kubeconfig="$folder/kubeconfig" --hostname-override="$name" --node-ip="$(node_ip "$n")" --root-dir="$folder/kubelet" \
     --node-labels="topology.kubernetes.io/zone=zone-$n"
-  start "kube-proxy-$n" "${enter[@]}" "$kubernetes/bin/kube-proxy" --kubeconfig="$kubeconfig" \
-    --hostname-override="$name" --proxy-mode=iptables --cluster-cidr="$pod_cidr" --conntrack-max-per-core=0 \
-    --healthz-bind-address=127.0.0.1:10256
+}
+
+# restart_kubelet N FOLDER: pods that start afterwards have their logs in that folder of the node. Running pods are not affected.
+restart_kubelet() {
+  ! needs_mount_namespace || die "Kubernetes $kubernetes_version has no podLogsDir"
+  mkdir -p "$state/node-$1/$2"
+  stop "kubelet-$1"
+  configure_kubelet "$1" "$2"
+  start_kubelet "$1"
 }
 
 # A power failure: the link goes down, and every process of the node ends at once. The volumes stay.
@@ -111,6 +134,7 @@ SCRIPT
   chmod +x "$folder/runc"
 }
 
+# configure_kubelet N [FOLDER OF THE LOGS]
 configure_kubelet() {
   local name=node-$1 folder=$state/node-$1
   : >"$state/resolv.conf"
@@ -132,6 +156,6 @@ staticPodPath: $folder/manifests
 imageGCHighThresholdPercent: 100
 evictionHard: {memory.available: 100Mi}
 YAML
-  needs_mount_namespace || echo "podLogsDir: $folder/pods" >>"$folder/kubelet.yaml"
+  needs_mount_namespace || echo "podLogsDir: $folder/${2:-pods}" >>"$folder/kubelet.yaml"
   if is_at_least "$kubernetes_version" 1.31; then echo 'failCgroupV1: false' >>"$folder/kubelet.yaml"; fi
 }
