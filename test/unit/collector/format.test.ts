@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import { parsePart } from '../../../src/collector/format.ts';
+import { headOf, parsePart } from '../../../src/collector/format.ts';
 import { checkDamagedFile, damagedFiles } from '../../support/log-files.ts';
 import { SEED } from '../../support/random.ts';
 
@@ -33,4 +33,22 @@ test('no damaged file stops a container, and none is read twice', () => {
     seed: SEED,
     numRuns: Number(process.env.RUNS ?? 100),
   });
+});
+
+test('the same second in another zone is another time, and no time is before 1970', () => {
+  const secondsIn = (time: string) => parsed(`${time} stdout F a`)[0];
+  assert.deepEqual(['2026-01-31T12:00:00Z', '2026-01-31T12:00:00+01:00'].map(secondsIn), [0, -3600]);
+  assert.equal(secondsIn('1970-01-01T00:00:00+01:00'), -SECONDS);
+});
+
+test('a file has no head until its first line is complete, and then keeps it', () => {
+  const headIn = (text: string) =>
+    headOf({ read: (offset, length) => Buffer.from(text).subarray(offset, length) });
+  const line = '2026-01-31T12:00:00Z stdout F a';
+  assert.equal(headIn(line), null);
+  assert.equal(headIn(`${line}\n`), headIn(`${line}\n${line}\n`));
+  assert.match(headIn(line.padEnd(5000, 'a')), new RegExp(`^${SECONDS}:`));
+  // Docker's time follows the text.
+  const docker = (time: string) => `${JSON.stringify({ log: 'a'.repeat(16_384), stream: 'stdout', time })}\n`;
+  assert.notEqual(headIn(docker('2026-01-31T12:00:00.1Z')), headIn(docker('2026-01-31T12:00:00.2Z')));
 });

@@ -147,3 +147,18 @@ test('hostile lines take linear time', { timeout: 60_000 }, () => {
       );
   assert.ok(process.cpuUsage(began).user < 20e6);
 });
+
+test('a record that awaits its end takes a limited number of parts and bytes', () => {
+  const firstLength = (first: string, line: string) =>
+    joined(first, ...Array(300).fill(line))[0].split('\n').length;
+  assert.equal(firstLength('/app/a.js:1', '/app/a.js:1'), 100);
+  assert.equal(firstLength('java.io.IOException: closed', 'prose'), 50);
+  assert.equal(firstLength('java.io.IOException: closed', 'x'.repeat(10 * KiB)), 8);
+  assert.equal(firstLength('/app/a.js:1', `/${'a'.repeat(10 * KiB)}.js:1`), 14);
+});
+
+test('the start and the end of a long line still decide about the next one', () => {
+  const long = `INFO ${'x'.repeat(5000)}`;
+  assertApart(long, '  Error: failed');
+  assertApart(`${long}:\n  Error: failed`);
+});
