@@ -41,3 +41,22 @@ export function unpacked({ events = '', pods = '', ahead }: Saved): Ahead | null
   // Stored data: watchers up to 0.10.0 moved the positions, and left `ahead` unchanged.
   return all.positions[0] === events && all.positions[1] === pods ? all : null;
 }
+
+/** Returns a function that writes the present data, unless the ConfigMap has that already. */
+export function saverOf(
+  read: () => Saved | undefined,
+  write: (value: Saved) => Promise<void>,
+): () => Promise<void> {
+  let saving = Promise.resolve();
+  let lastSaved = '';
+  async function save(): Promise<void> {
+    const value = read();
+    if (value === undefined || JSON.stringify(value) === lastSaved) return;
+    // A call that fails may have changed the ConfigMap.
+    lastSaved = '';
+    await write(value);
+    lastSaved = JSON.stringify(value);
+  }
+  // One at a time, so that an earlier position cannot overwrite the last one.
+  return () => (saving = saving.then(save, save));
+}

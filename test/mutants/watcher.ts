@@ -1,9 +1,14 @@
-// Faults in recording the states of pods.
+// Faults in watching the Kubernetes API, and in recording Events and the states of pods.
 import { mutantsOf, unit } from './faults.ts';
 
 const STATES = 'src/events/states.ts';
 const LOOP = 'src/shipping/sending-loop.ts';
 const PROGRESS = 'src/events/progress.ts';
+const SAVED = 'src/events/saved.ts';
+const WATCH = 'src/kubernetes/watch.ts';
+const WATCHER = 'src/events/watcher.ts';
+const saved = unit('events/saved');
+const watch = unit('kubernetes/watch');
 const watcher = unit('events/watcher');
 const states = unit('events/states');
 
@@ -35,5 +40,82 @@ export const WATCHER_MUTANTS = mutantsOf({
     'batch.isPartlySent = true;',
     '',
     watcher,
+  ],
+  'watch: no check after a failure': [
+    WATCH,
+    'if (position) await checkPosition(api, resource, position);',
+    '',
+    watch,
+  ],
+  'watch: no check after a silent watch': [WATCH, 'position === from || !isWhole', '!isWhole', watch],
+  'watch: no check after an early end': [WATCH, 'position === from || !isWhole', 'position === from', watch],
+  'watch: objects count as old after a restore': [
+    WATCH,
+    "[present, 'restored', '']",
+    "[present, 'restored', position]",
+    watch,
+  ],
+  'watch: one that ends at once is no failure': [
+    WATCH,
+    "throw new Error('the watch ended at once');",
+    ';',
+    watch,
+  ],
+  'watch: the wait never gets short again': [
+    WATCH,
+    'if (hasLasted(SHORT_WATCH_MS)) failures = 0;',
+    '',
+    watch,
+  ],
+  'watch: Retry-After is ignored': [WATCH, 'Math.min(askedMs, RETRY_AFTER_MAX_MS) + ', '', watch],
+  'watch: each page reports the gap': [WATCH, 'gap = undefined;', '', watch],
+  'watcher: a state is saved before its line is stored': [
+    WATCHER,
+    'if (this.#unsentStates === 0) ',
+    '',
+    watcher,
+  ],
+  'watcher: states are sent during a list': [WATCHER, '!this.isCurrent || ', '', watcher],
+  'watcher: a page ends the list of pods': [
+    WATCHER,
+    'position && list !== undefined',
+    'list !== undefined',
+    watcher,
+  ],
+  'watcher: a rollout is reported as a loss': [
+    WATCHER,
+    'if (nowMs - sinceMs <= HISTORY_MS) return [];',
+    '',
+    watcher,
+  ],
+  'watcher: the position passes an unsent notice': [WATCHER, 'this.#events.hold()', '() => {}', watcher],
+  'watcher: a watch that is behind counts as current': [
+    WATCHER,
+    'isPresent ? readMs : Math.min(newestMs, readMs)',
+    'readMs',
+    watcher,
+  ],
+  'watcher: the Events of a backup are repeated': [WATCHER, 'this.#newSinceMs <= 0 ||', 'true ||', watcher],
+  'watcher: Events pass an interrupted watch of pods': [
+    WATCHER,
+    'if (this.#podsResumed === null) return;',
+    'return;',
+    watcher,
+  ],
+  'watcher: an Event overtakes a waiting one': [WATCHER, '[reads.at(-1), ', '[', watcher],
+  'watcher: a failed save counts as no change': [SAVED, "    lastSaved = '';\n", '', saved],
+  'watcher: saves overlap': [SAVED, 'saving.then(save, save)', 'save()', saved],
+  'watcher: a state counts at once': [STATES, ' || nowMs - seenMs < SETTLING_MS', '', states],
+  'watcher: a crash hides that a pod was stuck': [
+    STATES,
+    'if (!isStuck(tracked.recorded?.state))',
+    'if (true)',
+    states,
+  ],
+  "watcher: a static pod has the API's uid": [
+    'src/shipping/pod-source.ts',
+    'uid: uidOf(pod)',
+    'uid: pod.metadata?.uid',
+    unit('events/records'),
   ],
 });

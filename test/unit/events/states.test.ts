@@ -82,6 +82,33 @@ const STORIES: Record<string, [steps: object, lines: string[]]> = {
     [],
   ],
   'was starting when the last watcher ended': [{ 600: creating, 601: ready(5) }, []],
+  'was stuck for a moment, as a watch that catches up shows it': [
+    { 600: web(waits('ErrImagePull')), 602: ready(5) },
+    [],
+  ],
+  'pulls its image, and is warned of its DNS settings': [
+    {
+      0: creating,
+      1: (states) =>
+        states.noteEvent(
+          event('shop/Pod/web', 'DNSConfigForming', { type: 'Warning', involvedObject: ready(0).metadata }),
+        ),
+      200: ready(200),
+    },
+    [],
+  ],
+  'crashes while it is stuck, and then finishes': [
+    {
+      0: web(RUNNING),
+      150: crashed(web(RUNNING)),
+      200: web(ended('a', 0), { status: { phase: 'Succeeded' } }),
+    },
+    ['120 unready', '203 finished'],
+  ],
+  'is evicted without a failed run, and then deleted': [
+    { 100: web({}, { status: { phase: 'Failed' } }), 500: deleted },
+    ['503 deleted'],
+  ],
   'finds no node': [{ 0: pending({ nodeName: '' }), 100: deleted }, ['30 unscheduled', '103 deleted']],
   'has a node without a kubelet': [{ 0: pending({}) }, ['120 waiting']],
   'lacks its image': [

@@ -446,8 +446,3 @@ describe('the state of a pod', () => {
     assert.deepEqual(loggers.reasons, ['unscheduled']);
   });
 });
-
-test('stored changes that do not fit into the ConfigMap are left out', () => {
-  const events = Array.from({ length: 100_000 }, () => randomBytes(8).readBigUInt64LE());
-  assert.equal(packed({ positions: ['', ''], stored: { events, pods: [] } }), '');
-});

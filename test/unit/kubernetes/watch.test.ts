@@ -129,14 +129,20 @@ const STORIES = {
     [list(5), watch(9000, errorLine(500)), check(9)],
     'list now; [] 5; watch 5; error; check; watch 5',
   ],
-  'a change may arrive in parts': [
-    undefined,
-    [list(5), watch(60_000, line('ADDED', 6).slice(0, 9), line('ADDED', 6).slice(9))],
-    'list now; [] 5; watch 5; [ADDED 6] 6; watch 6',
-  ],
 } as const;
 for (const [name, [saved, responses, story]] of Object.entries(STORIES))
   test(name, async () => assert.equal((await run(saved, [...responses])).story, story));
+
+test('a response may be split at any byte', async () => {
+  const bytes = Buffer.from(line('ADDED', 6) + line('é日😀', 7));
+  for (let at = 0; at <= bytes.length; at++) {
+    const { story } = await run(undefined, [
+      list(5),
+      watch(60_000, bytes.subarray(0, at), bytes.subarray(at)),
+    ]);
+    assert.match(story, /watch 5; \[ADDED 6(,|\] 6; \[)é日😀 7\] 7; watch 7$/u);
+  }
+});
 
 const isAbout = (waits: number[], bounds: number[]) =>
   assert.deepEqual(
