@@ -92,21 +92,6 @@ describe('while the loggers are slow', () => {
     }
   });
 
-  test('a response settles the request that was sent, although a batch was added meanwhile', () => {
-    const node = new SimulatedNode().start();
-    node.print(JOB, ['job']);
-    node.poll();
-    node.files.removeAll(JOB);
-    node.run().print(pathOf('other'), ['other']);
-    node.poll();
-    node.files.removeAll('/');
-    read(node);
-    const { request } = node.queue.next('pods');
-    node.print(QUIET, ['quiet']);
-    read(node);
-    assert.deepEqual(node.queue.next('pods').request, request);
-  });
-
   test('a static pod that comes back with the same path repeats nothing, and keeps its order', () => {
     for (const queueBytes of [2 ** 28, 400_000]) {
       const node = new SimulatedNode({ limits, settings: { queueBytes } }).start();
@@ -140,6 +125,16 @@ test('while the loggers are down, a new Job is in the queue at once', () => {
   node.run(500).files.removeAll(JOB);
   node.start().isDown = false;
   assert.deepEqual(node.run().textsOf('job'), ['done']);
+});
+
+test('while the loggers are down, the last lines of a pod are in the queue as soon as its files are deleted', () => {
+  const node = new SimulatedNode().start();
+  node.isDown = true;
+  node.print(JOB, ['first']);
+  node.run(500).print(JOB, ['last']);
+  node.run(500).files.removeAll(JOB);
+  node.run(500).start().isDown = false;
+  assert.deepEqual(node.run().textsOf('job'), ['first', 'last']);
 });
 
 test('after SIGTERM, no line waits for the flush interval', () => {
@@ -183,6 +178,7 @@ describe('while the state disk is full', () => {
     node.store.fate = () => 'done';
     node.start().run().start().run();
     for (const name of ['read', 'unread']) assert.deepEqual(node.textsOf(name).map(isNotice), [true]);
+    assert.match(node.textsOf('unread')[0], /lost_bytes=45$/);
     assert.ok(node.stored.every(({ seconds }) => seconds >= START_MS / 1000));
     assert.deepEqual(node.textsOf('quiet'), ['old', 'new']);
   });

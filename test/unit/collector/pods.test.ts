@@ -31,6 +31,32 @@ test('thousands of labels are cut, and leave room for the opt-out', () => {
   assert.equal(attributes['dlog.collect'], 'false');
 });
 
+test('a pod counts as deleted from the start of its deletion, unless another has its name', () => {
+  const pods = new Pods();
+  const isDeletedAfter = (type, metadata) => {
+    pods.note([[{ type, object: pod('logs/own', [], { metadata }) }], '1'], 0);
+    return pods.isDeleted('logs', 'own');
+  };
+  assert.equal(pods.isDeleted('logs', 'own'), false);
+  assert.equal(isDeletedAfter('ADDED', { uid: 'a' }), false);
+  assert.equal(isDeletedAfter('MODIFIED', { uid: 'a', deletionTimestamp: '2026-01-31T12:00:00Z' }), true);
+  assert.equal(isDeletedAfter('ADDED', { uid: 'b' }), false);
+  assert.equal(isDeletedAfter('DELETED', { uid: 'b' }), true);
+});
+
+test('a late response does not replace what the watch has reported since, and a question ends when nobody waits', () => {
+  const pods = new Pods();
+  const web = (annotations) => pod('shop/web', [], { metadata: { uid: 'a', annotations } });
+  pods.note([[{ type: 'ADDED', object: web({ 'distributed-logger/collect': 'false' }) }], '1'], 0);
+  pods.answer('shop_web_a', [web({})], 0);
+  assert.equal(pods.find('shop_web_a')['dlog.collect'], 'false');
+  pods.absentMs('shop_job_a', 0);
+  assert.deepEqual(
+    [1000, 3000, 11_000].map((nowMs) => pods.nextQuestion(nowMs)),
+    [undefined, 'shop_job_a', undefined],
+  );
+});
+
 test('a pod is found by its directory, for a minute after its deletion, also if the watch has missed that', () => {
   const pods = new Pods();
   const change = (name, metadata = {}, type = 'MODIFIED', owner = '') => ({

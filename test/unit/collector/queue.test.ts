@@ -1,0 +1,156 @@
+// The queue and its driver after rare failures of the disk.
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { crc32 } from 'node:zlib';
+import { Driver } from '../../../src/collector/driver.ts';
+import { deferred, Queue } from '../../../src/collector/queue.ts';
+import { MemoryStore } from '../../simulation/collector/disks.ts';
+import { pathOf, SimulatedNode, topic } from '../../simulation/collector/node.ts';
+
+const ADDRESS = { topic: 'pods', sender: 'node' };
+const FIRST = '000000000001.batch';
+const requestsOf = (...texts: string[]) =>
+  texts.map((text) => ({ body: Buffer.from(text), plainBytes: text.length, count: 1 }));
+
+function setUp(...texts: string[]) {
+  const store = new MemoryStore();
+  const damages = [];
+  const open = () => new Queue(store, (problem) => damages.push(problem));
+  const queue = open();
+  queue.add(ADDRESS, requestsOf(...texts), { key: { files: [], unreadBytes: 0, seconds: 1 } });
+  return { store, damages, open, queue };
+}
+
+function drained(queue) {
+  const texts = [];
+  for (let next = queue.next('pods'); next !== null; next = queue.next('pods')) {
+    texts.push(next.request.body.toString());
+    queue.settle('pods', []);
+  }
+  return texts;
+}
+
+test('a truncation that a kill may have left unsynced is repeated before the next request is sent', (t) => {
+  const { store, open, queue } = setUp('one', 'two');
+  queue.settle('pods', []);
+  const truncate = t.mock.method(store, 'truncate');
+  const reopened = open();
+  assert.equal(truncate.mock.callCount(), 1);
+  assert.deepEqual(drained(reopened), ['two']);
+});
+
+test('a request that is cut short is reported, and the others are sent', () => {
+  const { store, open, damages } = setUp('one', 'two');
+  store.truncate(FIRST, store.sizeOf(FIRST) - 1);
+  assert.deepEqual([drained(open()), damages.length], [['two'], 1]);
+});
+
+for (const [reason, spoil] of Object.entries({
+  'it is too short': (bytes) => bytes.subarray(0, 20),
+  'its checksum is wrong': (bytes) => Buffer.from(bytes.toString('latin1').replace('node', 'nodf'), 'latin1'),
+  'it has the unknown version 2': (bytes) => {
+    bytes.write('2', bytes.indexOf('"version":1') + 10);
+    bytes.writeUInt32LE(crc32(bytes.subarray(8, 8 + bytes.readUInt32LE(0))), 4);
+    return bytes;
+  },
+}))
+  test(`a batch is skipped, and reported only once, if ${reason}`, () => {
+    const { store, open, damages } = setUp('one');
+    store.files.set(FIRST, spoil(store.files.get(FIRST)));
+    assert.deepEqual([drained(open()), drained(open())], [[], []]);
+    assert.deepEqual(damages, [`${FIRST} is skipped, so lines may be lost or repeated: ${reason}`]);
+  });
+
+test('a read error is not taken for damage', () => {
+  const { store, open, damages } = setUp('one');
+  store.read = () => assert.fail('EIO');
+  assert.throws(open, /EIO/);
+  delete store.read;
+  assert.deepEqual([drained(open()), damages], [['one'], []]);
+});
+
+test('replacing a request keeps the later ones and the positions, and gives no damaged one a new checksum', () => {
+  const [whole, damaged] = [setUp('one', 'two', 'three'), setUp('one', 'two', 'three')];
+  const bytes = damaged.store.files.get(FIRST);
+  bytes[bytes.lastIndexOf('two')] ^= 1;
+  for (const { queue } of [whole, damaged]) queue.settle('pods', requestsOf('o', 'ne'));
+  assert.deepEqual([whole.open().positions.size, drained(whole.open())], [1, ['o', 'ne', 'two', 'three']]);
+  assert.deepEqual([drained(damaged.open()), damaged.damages.length], [['o', 'ne'], 1]);
+});
+
+test('no batch gets a number that the snapshot includes', () => {
+  const { open, queue } = setUp();
+  for (let count = 0; count < 100; count += 1) queue.add(ADDRESS, [], {});
+  queue.tidy();
+  open().add(ADDRESS, [], { key: null });
+  assert.equal(open().positions.size, 0);
+});
+
+test('deferred batches wait for the earlier ones, and take turns with the later ones', () => {
+  const { open, queue } = setUp('a');
+  for (const text of ['b', 'X', 'Y', 'Z', 'c', 'd'])
+    queue.add(/[A-Z]/.test(text) ? deferred(ADDRESS) : ADDRESS, requestsOf(text), {});
+  assert.equal(drained(open()).join(''), 'abXcYdZ');
+});
+
+test('a response settles the request that was sent, although a batch was added meanwhile', () => {
+  const { queue } = setUp();
+  for (const text of ['X', 'Y']) queue.add(deferred(ADDRESS), requestsOf(text), {});
+  queue.settle('pods', []);
+  queue.next('pods');
+  queue.add(ADDRESS, requestsOf('a'), {});
+  queue.settle('pods', []);
+  assert.deepEqual(drained(queue), ['a']);
+});
+
+test('while a batch may be on the disk after a failed write, no other topic’s batch takes its number', (t) => {
+  const topics = [topic('pods', ['shop']), topic('system', ['system'])];
+  const node = new SimulatedNode({ settings: { topics } }).start();
+  node.print(pathOf('dns', 'system'), ['dns']);
+  node.store.fate = () => 'unsynced';
+  node.run(500).print(pathOf('web'), ['web']);
+  node.store.fate = t.mock.fn(() => 'refused');
+  node.stop();
+  assert.equal(node.store.fate.mock.callCount(), 1);
+  node.store.fate = () => 'done';
+  assert.deepEqual(
+    node
+      .start()
+      .run()
+      .stored.map(({ text }) => text)
+      .sort(),
+    ['dns', 'web'],
+  );
+});
+
+test('the driver goes on after errors of the disk, reads as soon as there is room, and not after its stop', async (t) => {
+  t.mock.timers.enable({ apis: ['setTimeout'] });
+  const { queue } = setUp('one', 'two');
+  const [warnings, sent] = [[], []];
+  t.mock.method(queue, 'tidy').mock.mockImplementationOnce(() => assert.fail('ENOSPC'));
+  const collector = { poll() {}, work: t.mock.fn(() => false), stop: () => [] };
+  const { promise: responding, resolve: respond } = Promise.withResolvers();
+  const driver = new Driver({
+    settings: { topics: [topic('pods')] },
+    queue,
+    collector,
+    metrics: {},
+    warn: (text) => warnings.push(text),
+    sender: {
+      async send(_, { body }) {
+        if (sent.push(body.toString()) === 2) await responding;
+        return { kind: 'stored', rejected: 0 };
+      },
+    },
+  });
+  await nextTurn();
+  assert.deepEqual([sent, collector.work.mock.callCount()], [['one', 'two'], 2]);
+  const stopping = driver.stop(0);
+  respond();
+  await stopping;
+  assert.deepEqual(
+    [warnings, collector.work.mock.callCount()],
+    [['the queue in collector.hostPath cannot be used'], 2],
+  );
+});
