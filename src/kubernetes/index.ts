@@ -12,7 +12,7 @@ export {
 } from './pods.ts';
 export { connectReviewer } from './reviewer.ts';
 export type { WantedMembers } from './wanted-members.ts';
-export { type Change, changesOf, type Gap, type News, pagesOf, WATCH_DEADLINE_MS } from './watch.ts';
+export { type Change, changesOf, type News, pagesOf, WATCH_DEADLINE_MS } from './watch.ts';
 
 /** An empty configuration. The package is slow to load, so it is imported only here and by the first call of a client. */
 export async function newKubeConfig() {

@@ -20,7 +20,7 @@ const { signal } = new AbortController();
 /** `type` is that of a watch, or OLD for a listed object that has not changed since the position. */
 export type Change<T> = { readonly type: string; readonly object: T };
 /** Why a watch could not continue. After `restored`, the cluster uses earlier versions again, so no listed object is OLD. */
-export type Gap = 'expired' | 'restored';
+type Gap = 'expired' | 'restored';
 /**
  * `position` is where to continue after these changes. It is empty in the middle of a list. The pages of one list have its number, and
  * the first page after a gap says so. Outside a list, no changes mean that nothing has happened until now.
