@@ -108,7 +108,7 @@ describe('while the loggers are slow', () => {
   });
 
   for (const [which, pod] of Object.entries({ new: 'job', idle: 'quiet' }))
-    test(`a ${which} pod that is deleted just before a kill has a notice`, () => {
+    test(`the ${which} pod that is deleted just before a kill has a notice`, () => {
       const node = besideFlood();
       node.print(pathOf(pod), ['unread']);
       read(node);
