@@ -50,7 +50,7 @@ export class Driver {
       .slice(0, NAMED_MAX)
       .map(([key, { unreadBytes }]) => `; ${key}: ${unreadBytes} bytes`);
     this.#parts.warn(
-      'the collector stops with unsent lines, which the next collector on this node sends or reports as lost',
+      'the collector stops with unsent lines, and leaves them to the next collector on this node',
       `${queuedBytes} bytes are in the queue, and ${unread.length} containers have unread lines${named.join('')}`,
     );
   }

@@ -242,6 +242,36 @@ const FAULTS: Faults = {
     '',
     consent,
   ],
+  'collector rare: a failed batch stays on the disk if its retry is empty': [
+    COLLECTOR,
+    ' || this.#failed !== null)\n        queue.add',
+    ')\n        queue.add',
+    queue,
+  ],
+  'collector rare: the end of a static pod erases its new position': [
+    COLLECTOR,
+    ' && !isEnding(key)',
+    '',
+    jobs,
+  ],
+  'collector rare: the position of an excluded container stays for ever': [
+    COLLECTOR,
+    'this.#lanes[0]?.changed.set(key, null);',
+    'void 0;',
+    queue,
+  ],
+  'collector rare: a stop leaves the lines that wait for a trace': [
+    COLLECTOR,
+    'tracked.container.flush(false)',
+    '0',
+    scenarios,
+  ],
+  'collector rare: an error of the disk ends the sending': [
+    DRIVER,
+    'await insist(() => queue.settle(topic, sequel), this.#onQueueError);',
+    'queue.settle(topic, sequel);',
+    queue,
+  ],
 };
 
 export const COLLECTOR_MUTANTS = mutantsOf(FAULTS);

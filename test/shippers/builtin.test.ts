@@ -183,7 +183,7 @@ describe('the built-in collector', () => {
     const selectors = new Set();
     let isDown = true;
     api.faults.push(({ url }) => {
-      selectors.add(url.searchParams.get('fieldSelector'));
+      if (url.pathname === '/api/v1/pods') selectors.add(url.searchParams.get('fieldSelector'));
       return isDown ? 503 : null;
     });
     const KUBECONFIG = join(node.directory, 'kubeconfig');

@@ -137,6 +137,15 @@ test('while the loggers are down, the last lines of a pod are in the queue as so
   assert.deepEqual(node.run().textsOf('job'), ['first', 'last']);
 });
 
+test('a static pod that is back before the end of its former files is saved repeats nothing', () => {
+  const node = new SimulatedNode().start();
+  node.print(JOB, ['old']);
+  node.run().files.removeAll(JOB);
+  for (let count = 0; count < 2; count += 1) node.poll();
+  node.print(JOB, ['new']);
+  assert.deepEqual(node.run().start().run().textsOf('job'), ['old', 'new']);
+});
+
 test('after SIGTERM, no line waits for the flush interval', () => {
   const node = new SimulatedNode().start();
   node.print(QUIET, ['first']);

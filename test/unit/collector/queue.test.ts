@@ -7,6 +7,7 @@ import { Driver } from '../../../src/collector/driver.ts';
 import { deferred, Queue } from '../../../src/collector/queue.ts';
 import { MemoryStore } from '../../simulation/collector/disks.ts';
 import { pathOf, SimulatedNode, topic } from '../../simulation/collector/node.ts';
+import { eventually } from '../../support/eventually.ts';
 
 const ADDRESS = { topic: 'pods', sender: 'node' };
 const FIRST = '000000000001.batch';
@@ -153,4 +154,47 @@ test('the driver goes on after errors of the disk, reads as soon as there is roo
     [warnings, collector.work.mock.callCount()],
     [['the queue in collector.hostPath cannot be used'], 2],
   );
+});
+
+test('the driver repeats a failed read or truncation, and sends each request once', async (t) => {
+  const { queue } = setUp('one', 'two');
+  for (const method of ['next', 'settle'])
+    t.mock.method(queue, method).mock.mockImplementationOnce(() => assert.fail('EIO'));
+  const sent = [];
+  const driver = new Driver({
+    settings: { topics: [topic('pods')] },
+    queue,
+    collector: { poll() {}, work: () => false, stop: () => [] },
+    metrics: {},
+    warn() {},
+    sender: {
+      async send(_, { body }) {
+        sent.push(body.toString());
+        return { kind: 'stored', rejected: 0 };
+      },
+    },
+  });
+  t.after(() => driver.stop(0));
+  await eventually('the queue is sent', async () => queue.batchesOf('pods') === 0);
+  assert.deepEqual(sent, ['one', 'two']);
+});
+
+test('a failed batch is replaced, even if nothing is left to save', () => {
+  let attributes = {};
+  const node = new SimulatedNode({ pods: { find: () => attributes } }).start();
+  node.print(pathOf('web'), ['first']);
+  node.run().store.fate = () => 'unsynced';
+  attributes = { 'dlog.collect': 'false' };
+  node.run(500).store.fate = () => 'done';
+  attributes = {};
+  assert.equal(node.run().start().queue.positions.get('shop_web_0a/app/0.log').withheld, undefined);
+});
+
+test('the position of a container that is now excluded is forgotten with its files', () => {
+  const node = new SimulatedNode().start();
+  node.print(pathOf('web'), ['first']);
+  node.run().settings.excludeContainers = ['app'];
+  assert.equal(node.start().run().queue.positions.size, 1);
+  node.files.removeAll('/');
+  assert.equal(node.run().queue.positions.size, 0);
 });
