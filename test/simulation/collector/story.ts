@@ -34,7 +34,8 @@ class Printer {
     const lines = [];
     while (streams.some(({ length }) => length > 0))
       lines.push(...random.pick(streams).splice(0, random.whole(1, 6)));
-    this.pending = Buffer.concat([this.pending, ...lines]);
+    // The times rise through a file, as in a real one, because the collector orders rotated files by their first times.
+    this.pending = Buffer.concat([this.pending, ...lines.map((stamp) => stamp())]);
     this.write(random.chance(0.6) ? this.pending.length : random.below(this.pending.length));
   }
 
@@ -77,17 +78,17 @@ class Printer {
     const size = !this.isDocker && this.random.chance(0.3) ? text.length : PART_CHARS;
     return Array.from({ length: Math.ceil(text.length / size) }, (_, at) => {
       const part = text.slice(at * size, (at + 1) * size);
-      return this.#written(part, stream, (at + 1) * size >= text.length);
+      return () => this.#written(part, stream, (at + 1) * size >= text.length);
     });
   }
 
   /** CRI-O makes a part of each write. */
   #shortParts(text, stream, size) {
-    const parts = text.match(new RegExp(`.{1,${size}}`, 'g')).map((part) => {
+    const parts = text.match(new RegExp(`.{1,${size}}`, 'g')).map((part) => () => {
       this.aheadMs += this.random.pick([0, 0, 500, 3000]);
       return this.#written(part, stream, false);
     });
-    return [...parts, this.#written('', stream, true)];
+    return [...parts, () => this.#written('', stream, true)];
   }
 
   #written(part, stream, isLast) {
