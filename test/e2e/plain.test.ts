@@ -131,6 +131,8 @@ describe('the plain install', () => {
   step('continues after the leader is deleted, as dlog --kube shows', () => assertFailover(stack.namespace));
 
   step('opens its API with api.open, and keeps Consul and replication closed', async () => {
+    // The chart refuses an upgrade until the deleted leader is back.
+    await stack.rolledOut();
     await stack.upgrade(['--set=api.open=true', '--wait', '--timeout=5m']);
     await stack.rolledOut();
     stack.token = '';
