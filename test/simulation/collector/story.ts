@@ -191,7 +191,10 @@ function check(node, printer, losesFiles) {
     const stored = texts.join('').replaceAll('\n', '');
     const all = printed[stream].join('');
     if (stored === all) continue;
-    const numbers = [...stored.matchAll(/<\w+ \w+ (\d+)>/g)].map(([, number]) => Number(number));
+    // A notice stays between the pieces around its gap, which could otherwise form another line's number.
+    const isMeant = (one) => one.pod === name && (one.stream === stream || isNotice(one.text));
+    const withGaps = node.stored.filter(isMeant).map(({ text }) => text.replaceAll('\n', ''));
+    const numbers = [...withGaps.join('').matchAll(/<\w+ \w+ (\d+)>/g)].map(([, number]) => Number(number));
     const at = numbers.findIndex((number, index) => index > 0 && number <= numbers[index - 1]);
     assert.equal(at, -1, `${name} ${stream} has line ${numbers[at]} after ${numbers[at - 1]}`);
     assert.ok(stored.length < all.length, `${name} ${stream} has too much text`);
