@@ -14,6 +14,10 @@ const BACKOFF = { firstMs: 500, maxMs: 10_000 };
 const RETRY_AFTER_MAX_MS = 5 * 60_000;
 /** The API server no longer has that resourceVersion. */
 const HTTP_GONE = 410;
+const HTTP_TOO_MANY_REQUESTS = 429;
+const HTTP_GATEWAY_TIMEOUT = 504;
+/** After this many failures in a row to read the history at a position, it counts as gone. */
+const HISTORY_ATTEMPTS = 3;
 const CLOCK = { now: () => performance.now(), sleep: (ms: number): Promise<void> => sleep(ms) };
 const { signal } = new AbortController();
 
@@ -29,6 +33,14 @@ export type News<T> = [changes: Change<T>[], position: string, list?: number, ga
 type Page<T> = { readonly metadata: V1ListMeta & { continue?: string }; readonly items: T[] };
 
 class RestoredError extends Error {}
+/** An error that the API server has sent as a line of a watch. */
+class WatchError extends ApiServerError {}
+
+/** Whether the cause may be the position, such as a version that is too large for the cache, or a change that cannot be decoded. */
+const mayBeOfHistory = (error: unknown): boolean =>
+  error instanceof ApiServerError &&
+  (error.status === HTTP_GATEWAY_TIMEOUT ||
+    (error instanceof WatchError && error.status !== HTTP_TOO_MANY_REQUESTS));
 
 const versionOf = ({ metadata }: KubernetesObject): string => metadata?.resourceVersion ?? '';
 
@@ -56,7 +68,7 @@ export function pagesOf<T>(api: ApiClient, resource: string, labelSelector: stri
 async function checkPosition(api: ApiClient, resource: string, position: string): Promise<void> {
   const path = `/api/v1/namespaces/default/${resource}?limit=1`;
   const present = versionOf(await api.send('list', path, null, signal));
-  if (BigInt(present) < BigInt(position))
+  if (present && BigInt(present) < BigInt(position))
     throw new RestoredError(
       `the resource version went back from ${position} to ${present}, as after a restore of etcd`,
     );
@@ -73,7 +85,7 @@ async function* batchesOf<T>(body: AsyncIterable<Buffer>): AsyncGenerator<Change
     if (changes.length > 0) yield changes;
     if (failure === undefined) continue;
     const { code = HTTP_GONE, details } = failure.object as V1Status;
-    throw new ApiServerError(`watch: ${lines.at(-1)}`, code, null, details?.retryAfterSeconds);
+    throw new WatchError(`watch: ${lines.at(-1)}`, code, null, details?.retryAfterSeconds);
   }
 }
 
@@ -101,6 +113,7 @@ export async function* changesOf<T extends KubernetesObject>(
   let position = saved ?? '';
   let lists = 0;
   let failures = 0;
+  let historyFailures = 0;
   let gap: Gap | undefined;
   /** The parameters of the list that must precede the next watch. */
   let due: object | null = saved ? { resourceVersion: saved, resourceVersionMatch: 'Exact' } : present;
@@ -126,6 +139,7 @@ export async function* changesOf<T extends KubernetesObject>(
     try {
       for await (const changes of batchesOf<T>(body)) {
         for (const { object } of changes) position = versionOf(object);
+        historyFailures = 0;
         yield [changes.filter(({ type }) => type !== 'BOOKMARK'), position];
       }
       isWhole = hasLasted(FULL_WATCH_MS);
@@ -137,24 +151,31 @@ export async function* changesOf<T extends KubernetesObject>(
       if (hasLasted(SHORT_WATCH_MS)) failures = 0;
     }
     if (!hasLasted(SHORT_WATCH_MS)) throw new Error('the watch ended at once');
+    historyFailures = 0;
     // Bookmarks move a healthy watch of pods, so the collectors need no further request.
     if (position === from || !isWhole) await checkPosition(api, resource, position);
     if (position === from) yield [[], position];
   }
 
-  for (;;)
+  for (;;) {
+    let isChecked = false;
     try {
       if (position) await checkPosition(api, resource, position);
+      isChecked = true;
       if (due) yield* list(due);
       due = null;
       for (;;) yield* watch();
     } catch (error) {
       const isExpired = error instanceof ApiServerError && error.status === HTTP_GONE;
-      if (isExpired && position) [due, gap] = [present, 'expired'];
+      // An API server that fails the check is down, which says nothing about its history.
+      historyFailures = isChecked && mayBeOfHistory(error) ? historyFailures + 1 : 0;
+      if ((isExpired || historyFailures === HISTORY_ATTEMPTS) && position)
+        [due, gap, historyFailures] = [present, 'expired', 0];
       if (error instanceof RestoredError) [due, gap, position] = [present, 'restored', ''];
       failures += 1;
       // A watch of Events gets no bookmarks, so it expires whenever the cluster is quiet.
       if (!isExpired || failures > 1) onError(error);
       await clock.sleep(waitMsAfter(error, failures));
     }
+  }
 }

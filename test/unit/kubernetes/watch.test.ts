@@ -17,6 +17,7 @@ const list = (version, items = [], next = undefined) => ({
 });
 const check = list;
 const watch = (ms: number, ...chunks) => ({ ms, chunks });
+const thrice = (...responses) => [...responses, ...responses, ...responses];
 
 function nameOf(path: string): string {
   const query = new URL(path, 'http://api').searchParams;
@@ -129,6 +130,42 @@ const STORIES = {
     [list(5), watch(9000, errorLine(500)), check(9)],
     'list now; [] 5; watch 5; error; check; watch 5',
   ],
+  ...Object.fromEntries(
+    Object.entries({ 'an error line': watch(3000, errorLine(500)), 'status 504': refusal(504) }).map(
+      ([name, failure]) => [
+        `a watch that keeps getting ${name} leads to the present objects`,
+        [
+          undefined,
+          [list(5), ...thrice(failure, check(9)), list(9, [3, 8])],
+          `list now; [] 5; ${'watch 5; error; check; '.repeat(3)}list now; expired[OLD 3,MODIFIED 8] 9; watch 9`,
+        ],
+      ],
+    ),
+  ),
+  'a saved position whose list keeps timing out leads to the present objects': [
+    '5',
+    [...thrice(check(9), refusal(504)), check(9), list(9, [8])],
+    `${'check; list 5; error; '.repeat(3)}check; list now; expired[MODIFIED 8] 9; watch 9`,
+  ],
+  'an API server that is down or busy keeps the history': [
+    '5',
+    [...thrice(refusal(504)), check(9), list(5), ...thrice(watch(0, errorLine(429)), check(9))],
+    `${'check; error; '.repeat(3)}check; list 5; [] 5; ${'watch 5; error; check; '.repeat(3)}watch 5`,
+  ],
+  'errors with progress between them keep the history': [
+    undefined,
+    [
+      list(5),
+      ...[6, 7, 8].flatMap((version) => [watch(0, line('ADDED', version) + errorLine(500)), check(9)]),
+    ],
+    `list now; [] 5; ${[6, 7, 8].map((at) => `watch ${at - 1}; [ADDED ${at}] ${at}; error; check; `).join('')}watch 8`,
+  ],
+  'errors with quiet watches between them keep the history': [
+    undefined,
+    [list(5), ...thrice(refusal(504), check(9), watch(60_000), check(9))],
+    `list now; [] 5; ${'watch 5; error; check; watch 5; check; [] 5; '.repeat(3)}watch 5`,
+  ],
+  'a check without a version is no restore': ['5', [check(''), list(5)], 'check; list 5; [] 5; watch 5'],
 } as const;
 for (const [name, [saved, responses, story]] of Object.entries(STORIES))
   test(name, async () => assert.equal((await run(saved, [...responses])).story, story));
