@@ -66,13 +66,16 @@ const matters = ({ status, recorded, crashMs }: Tracked): boolean =>
   recorded?.state !== 'deleted' &&
   (isStuck(status?.state) || isStuck(recorded?.state) || crashMs !== undefined);
 
+/** A pod can claim any uid as that of a static pod, so a uid counts only in its namespace. */
+const keyOf = (namespace: string | undefined, uid: string | undefined): string => `${namespace}/${uid}`;
+
 export class PodStates {
   /** By uid, since a StatefulSet gives a new pod the name of a deleted one. It has no healthy pod. */
-  readonly #pods = new Map<string | undefined, Tracked>();
+  readonly #pods = new Map<string, Tracked>();
 
   /** Takes the `saved` of the previous watcher. Throws if that is damaged. */
   restore(saved: string): void {
-    for (const one of JSON.parse(saved) as Saved[]) this.#pods.set(one.pod.uid, one);
+    for (const one of JSON.parse(saved) as Saved[]) this.#pods.set(keyOf(one.namespace, one.pod.uid), one);
   }
 
   /** Stuck pods come first, in case that not all fit. */
@@ -92,14 +95,16 @@ export class PodStates {
   }
 
   #keep(tracked: Tracked): void {
-    if (matters(tracked)) this.#pods.set(tracked.pod.uid, tracked);
-    else this.#pods.delete(tracked.pod.uid);
+    const key = keyOf(tracked.namespace, tracked.pod.uid);
+    if (matters(tracked)) this.#pods.set(key, tracked);
+    else this.#pods.delete(key);
   }
 
   /** `hasFailed` says that this change shows a new failed run. `list` is the number of the list that it is a part of. */
   notePod({ type, object }: Change<V1Pod>, nowMs: number, hasFailed: boolean, list?: number): void {
     const pod = identityOf(object);
-    const tracked = this.#pods.get(pod.uid) ?? { namespace: object.metadata?.namespace, pod };
+    const namespace = object.metadata?.namespace;
+    const tracked = this.#pods.get(keyOf(namespace, pod.uid)) ?? { namespace, pod };
     const status = type === 'DELETED' ? deletedAt(nowMs) : statusOf(object, nowMs);
     if (status?.state !== tracked.status?.state) tracked.seenMs = nowMs;
     Object.assign(tracked, { pod, status, list });
@@ -114,9 +119,8 @@ export class PodStates {
   }
 
   noteEvent({ involvedObject, metadata, type, reason }: CoreV1Event): void {
-    const tracked = this.#pods.get(involvedObject.uid);
-    if (tracked && tracked.namespace === metadata.namespace && reason !== 'DNSConfigForming')
-      tracked.isWarned = type === 'Warning';
+    const tracked = this.#pods.get(keyOf(metadata.namespace, involvedObject.uid));
+    if (tracked && reason !== 'DNSConfigForming') tracked.isWarned = type === 'Warning';
   }
 
   /** The pods that a whole list lacks were deleted while nothing watched them. */

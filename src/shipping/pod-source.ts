@@ -19,6 +19,8 @@ export const OPT_OUT = 'dlog.collect';
 const LABEL = 'k8s.pod.label.';
 /** Each request repeats the labels, and anybody who may create a pod chooses them. */
 const LABELS_MAX_CHARS = 64 * 1024;
+/** They choose the annotation with a static pod's uid too. A real one is a part of a directory's name. */
+const UID_MAX_CHARS = 255;
 const WORKLOAD_KINDS = ['Deployment', 'StatefulSet', 'DaemonSet', 'CronJob', 'Job', 'ReplicaSet'];
 /** A ReplicaSet and a Job have the name of their owner in theirs. The loggers use the same rules for other shippers. */
 const DEPLOYMENT_IN_NAME = /^([^\n]+)-[4-9bcdf]{6,10}$/;
@@ -30,7 +32,10 @@ const withValues = (all: Record<string, string | undefined>): PodAttributes =>
 /** The kubelet knows a static pod by another uid than the API does. Its log directory and its Events have that uid. */
 function uidOf({ metadata = {} }: V1Pod): string | undefined {
   const isOfNode = metadata.ownerReferences?.some(({ kind }) => kind === 'Node');
-  return (isOfNode && metadata.annotations?.['kubernetes.io/config.mirror']) || metadata.uid;
+  return (
+    (isOfNode && metadata.annotations?.['kubernetes.io/config.mirror']?.slice(0, UID_MAX_CHARS)) ||
+    metadata.uid
+  );
 }
 
 function labelsOf({ metadata }: V1Pod): Record<string, string> {

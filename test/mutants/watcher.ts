@@ -13,12 +13,7 @@ const watcher = unit('events/watcher');
 const states = unit('events/states');
 
 export const WATCHER_MUTANTS = mutantsOf({
-  "watcher: another namespace's warning counts": [
-    STATES,
-    ' && tracked.namespace === metadata.namespace',
-    '',
-    states,
-  ],
+  "watcher: another namespace's warning counts": [STATES, '{namespace}/', '{0}/', states],
   'watcher: a crash is not saved': [STATES, 'recorded, crashMs });', 'recorded });', states],
   'watcher: a pod that a list has counts as deleted': [STATES, 'tracked.list === list', 'false', states],
   'watcher: a stored change is sent again': [PROGRESS, 'this.#stored.has(version) || ', '', watcher],

@@ -187,3 +187,26 @@ test('the next watcher records the deletion of a pod that has crashed and recove
   next.restore(first.saved);
   assert.deepEqual(linesOf({ 600: deleted }, 1000, next), ['603 deleted']);
 });
+
+/** A stuck pod that passes for the static pod with this uid. */
+function mirrorOf(uid: string) {
+  const object = web(RUNNING, { name: 'mirror' });
+  const annotations = { 'kubernetes.io/config.mirror': uid };
+  const ownerReferences = [{ kind: 'Node', name: 'node-1' }];
+  return { ...object, metadata: { ...object.metadata, namespace: 'bank', annotations, ownerReferences } };
+}
+
+for (const [name, uid] of Object.entries({
+  'its uid': ready(0).metadata.uid,
+  'a huge uid': 'a'.repeat(256 * 1024 - 100),
+}))
+  test(`a pod's state is recorded and saved although a pod of another namespace claims ${name}`, () => {
+    const states = new PodStates();
+    for (const object of [mirrorOf(uid), web(RUNNING)])
+      states.notePod({ type: 'ADDED', object }, msAt(0), false);
+    for (const all of [states.takeDue(msAt(200)), JSON.parse(states.saved)])
+      assert.deepEqual(
+        all.map((one) => `${one.namespace}/${one.pod.name}`),
+        ['bank/mirror', 'shop/web'],
+      );
+  });
