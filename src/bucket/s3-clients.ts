@@ -1,10 +1,12 @@
 // How requests reach S3: the settings of AWS's client, the proxy, and the region of each bucket.
+import { Agent } from 'node:https';
 import { setDefaultAutoSelectFamilyAttemptTimeout } from 'node:net';
 import { S3Client } from '@aws-sdk/client-s3';
 import { loadConfig, NODE_REGION_CONFIG_FILE_OPTIONS, NODE_REGION_CONFIG_OPTIONS } from '@smithy/core/config';
 import { NodeHttpHandler } from '@smithy/node-http-handler';
 import { DISTANT_ATTEMPT_TIMEOUT_MS, inUrl } from '../lib/addresses.ts';
 import { proxyFor } from '../lib/proxy.ts';
+import { closingFailedTunnels } from '../lib/tunnels.ts';
 
 /** A connection that is silent for this long has failed. */
 export const SILENCE_MS = 15_000;
@@ -140,11 +142,11 @@ function handlerFor(proxy: string | null): NodeHttpHandler {
   };
   // For the whole thread, because Node.js 24 connects to a proxy without the agent's options.
   setDefaultAutoSelectFamilyAttemptTimeout(DISTANT_ATTEMPT_TIMEOUT_MS);
-  const agent = { maxSockets: SOCKETS_MAX, ...proxied };
+  const agent = { keepAlive: true, maxSockets: SOCKETS_MAX, ...proxied };
   return new NodeHttpHandler({
     connectionTimeout: SILENCE_MS,
     socketTimeout: SILENCE_MS,
     httpAgent: agent,
-    httpsAgent: agent,
+    httpsAgent: closingFailedTunnels(new Agent(agent)),
   });
 }

@@ -7,6 +7,7 @@ import { isCertificateError, messageOf } from '../errors.ts';
 import { DISTANT_ATTEMPT_TIMEOUT_MS } from '../lib/addresses.ts';
 import { backoffMs, pause } from '../lib/backoff.ts';
 import type { RateLimitedLog } from '../lib/rate-limited-log.ts';
+import { closingFailedTunnels } from '../lib/tunnels.ts';
 import { authorityIn, BadCredentials, tokenIn } from './credentials.ts';
 import type { ShippingMetrics } from './metrics.ts';
 import { messageIn, type Request, rejectedIn } from './otlp.ts';
@@ -58,7 +59,7 @@ export class Sender {
     // For the whole process, because Node.js 24 connects to a proxy without the agent's options.
     setDefaultAutoSelectFamilyAttemptTimeout(DISTANT_ATTEMPT_TIMEOUT_MS);
     this.#agent = new Agent({ keepAlive: true, proxyEnv: { HTTP_PROXY: proxy, HTTPS_PROXY: proxy } });
-    reportConnections(this.#agent);
+    closingFailedTunnels(this.#agent);
   }
 
   /** Whether the loggers have refused this topic's requests for so long that they are not merely slow. */
@@ -159,19 +160,6 @@ export class Sender {
     const proxy = this.#parts.settings.proxy && ', collector.proxy';
     return `unreachable: ${this.#url}: ${messageOf(error)}: check the loggers, collector.endpoint${proxy} and the network`;
   }
-}
-
-/**
- * Adds each new connection to the option `opened` of its request. Node.js 24.24 gives a request no socket until a proxy's tunnel is
- * established, and leaves that socket open if the proxy refuses or ignores the CONNECT (createConnection in lib/https.js).
- */
-function reportConnections(agent: Agent): void {
-  const connect = agent.createConnection.bind(agent);
-  agent.createConnection = (options, callback) => {
-    const socket = connect(options, callback);
-    if (socket) (options as { opened?: Duplex[] }).opened?.push(socket);
-    return socket;
-  };
 }
 
 class Refusal extends Error {}

@@ -55,7 +55,7 @@ const FAULTS: Faults = {
     'opened',
     sender,
   ],
-  'shipping: a refused tunnel stays open': [SENDER, 'reportConnections(this.#agent);', '', sender],
+  'shipping: a refused tunnel stays open': [SENDER, 'closingFailedTunnels(this.#agent);', '', sender],
   'shipping: a login page counts as stored': [SENDER, "headers['content-type'] === PROTOBUF && ", '', sender],
   'shipping: any server may reject a record': [SENDER, "'dlog-error' in headers", 'true', sender],
   'shipping: a response may have any size': [SENDER, 'sizeBytes > RESPONSE_MAX_BYTES', 'false', sender],

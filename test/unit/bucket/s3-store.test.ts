@@ -227,6 +227,24 @@ test('requests go through the proxy, unless NO_PROXY names the endpoint or it is
   assert.deepEqual([...new Set(proxied)], [`GET ${host}`, `CONNECT ${host}`]);
 });
 
+test('the connection is closed when a proxy refuses the CONNECT and keeps it open', {
+  timeout: 10_000,
+}, async (t) => {
+  const ends: Promise<unknown>[] = [];
+  const proxy = createServer().on('connect', (_, socket) => {
+    t.after(() => socket.destroy());
+    ends.push(once(socket.resume(), 'end'));
+    socket.write('HTTP/1.1 403 Forbidden\r\ncontent-length: 0\r\n\r\n');
+  });
+  await once(proxy.listen(0, '127.0.0.1'), 'listening');
+  t.after(() => proxy.close());
+  const HTTPS_PROXY = `http://127.0.0.1:${(proxy.address() as AddressInfo).port}`;
+  const variables = { ...s3Environment('https://s3.invalid'), HTTPS_PROXY, NO_PROXY: '', no_proxy: '' };
+  const store = await storeWith(t, accept, variables);
+  await assert.rejects(store.get('x'), { code: 'bucket-unavailable', message: /403/ });
+  assert.notEqual((await Promise.all(ends)).length, 0);
+});
+
 test('every attempt is counted, and the bytes of objects', async (t) => {
   const counts = {};
   const count = (name: string, by = 1) => {
