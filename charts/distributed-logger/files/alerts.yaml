@@ -491,7 +491,7 @@ groups:
         annotations:
           summary: "The collector {{ $labels.pod }} has lost log lines: {{ $labels.reason }}"
           description: >-
-            Some lines of its node will never be stored. The log of each affected container has a notice in their place.
+            Some log lines or Kubernetes Events will never be stored. The runbook explains each reason, and where to find the notices.
           runbook_url: <runbooks>/collector-lost-lines.md
 
       - alert: DistributedLoggerAlertSenderDown

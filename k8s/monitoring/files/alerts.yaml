@@ -380,7 +380,7 @@ groups:
           severity: warning
       - alert: DistributedLoggerCollectorLostLines
         annotations:
-          description: Some lines of its node will never be stored. The log of each affected container has a notice in their place.
+          description: Some log lines or Kubernetes Events will never be stored. The runbook explains each reason, and where to find the notices.
           runbook_url: docs/how-to/runbooks/collector-lost-lines.md
           summary: "The collector {{ $labels.pod }} has lost log lines: {{ $labels.reason }}"
         expr: |-
