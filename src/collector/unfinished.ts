@@ -26,6 +26,7 @@ const CONTEXT_BYTES = 256;
 const ANY_SECRET = 'Zx9Kq2Lm8Vb4Nc7Rt5Wy3';
 /** The runtime splits lines at any byte. */
 const SPLIT_CHARACTER = /(?:[\xc2-\xf4]|[\xe0-\xf4][\x80-\xbf]|[\xf0-\xf4][\x80-\xbf]{2})$/;
+const CHARACTER_START = /[^\x80-\xbf]|$/;
 const NO_BYTES = Buffer.alloc(0);
 
 export class UnfinishedLine {
@@ -84,18 +85,23 @@ export class UnfinishedLine {
 
   #placeOfCut(from: number, mask: (text: string) => string): number {
     const size = this.#sizeBytes;
-    const tail = this.#buffer.toString('latin1', from, size);
+    // A separator may end at `from`.
+    const start = Math.max(0, from - 1);
+    const text = this.#buffer.toString('latin1', start, size);
+    const tail = text.slice(from - start);
     const keepsSecrets = (at: number): boolean => {
       const before = this.#buffer.toString('utf8', Math.max(0, at - CONTEXT_BYTES), at);
       const after = this.#buffer.toString('utf8', at, Math.min(size, at + CONTEXT_BYTES)) + ANY_SECRET;
       return mask(before) + mask(after) === mask(before + after);
     };
     for (const separator of SEPARATORS) {
-      const places = Array.from(tail.matchAll(separator), (match) => from + match.index + match[0].length);
+      const places = Array.from(text.matchAll(separator), (match) => start + match.index + match[0].length);
       const at = places.slice(-CUTS_TRIED).findLast(keepsSecrets);
       if (at !== undefined) return at;
     }
-    return size - (SPLIT_CHARACTER.exec(tail)?.[0].length ?? 0) || size;
+    const end = size - (SPLIT_CHARACTER.exec(tail)?.[0].length ?? 0) || size;
+    const earliest = from + tail.search(CHARACTER_START);
+    return earliest > 0 && earliest < end && !keepsSecrets(end) && keepsSecrets(earliest) ? earliest : end;
   }
 
   #lineTo(to: number, end: number): Line {

@@ -93,6 +93,19 @@ test('a cut by time keeps the last word or character for the next record, also a
     }
 });
 
+test('a cut by time keeps a secret whole that has no white space before it in its parts', () => {
+  for (const [first, last, rest, expected] of [
+    ['creating user... ', 'passw', 'ord=hunter2', 'password=***'],
+    ['waiting...', 'Password: ', 'hunter2', 'Password: ***'],
+  ]) {
+    const node = new SimulatedNode({ mask }).start();
+    write(node, first);
+    write(node.run(4500), last);
+    write(node.run(1000), rest, 'F');
+    assert.deepEqual(node.run().textsOf('web'), [first, expected]);
+  }
+});
+
 test('a cut by size separates no secret from its name or from its own end', () => {
   const secrets = [
     ' password=hunter2hunter2 ',
