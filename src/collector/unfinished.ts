@@ -21,7 +21,8 @@ const RECENT = { parts: 64, bytes: 8192 };
 /** White space, or else the commas of compact JSON. */
 const SEPARATORS = [/[\t ]+/g, /,/g];
 const CUTS_TRIED = 8;
-const CONTEXT_BYTES = 256;
+/** A secret with separators, such as a list of cookies, may begin this far before a cut. */
+const CONTEXT_BYTES = 4096;
 /** Stands for the rest of the line, which may be the value of a name such as "password:". */
 const ANY_SECRET = 'Zx9Kq2Lm8Vb4Nc7Rt5Wy3';
 /** The runtime splits lines at any byte. */

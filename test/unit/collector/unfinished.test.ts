@@ -126,6 +126,13 @@ test('a cut by size separates no secret from its name or from its own end', () =
     }
 });
 
+test('a cut by size does not separate a long list of cookies', () => {
+  const node = new SimulatedNode({ mask }).start();
+  const [before, after] = ['x'.repeat(266 * KiB), `"${'y'.repeat(9 * KiB)}`];
+  writeLong(node, `${before} Cookie: a=${'1'.repeat(3000)}; session=hunter2${after}`);
+  assert.equal(node.run(2000).textsOf('web').at(-1), `Cookie: a=***${after}`);
+});
+
 const listener = { masksKeys: true, mask, keeps: () => true, onRecord() {} };
 
 function add(assembler: Assembler, bytes: Buffer, isLast: boolean): void {
