@@ -3,8 +3,10 @@
 
 const BEGIN = /-----BEGIN [A-Z\d ]{0,20}PRIVATE KEY[A-Z ]{0,20}-----/;
 const FENCE = /-----(?:BEGIN|END) /;
-/** A full line has 64 to 76 characters. A logger may put any text around it. The letter of an escape such as \n is no part of it. */
-const FULL_LINE = /(?:(?<![A-Za-z\d+/\\])|(?<=\\[nrt]))[A-Za-z\d+/]{60,}=*/g;
+/** A full line has 64 to 76 characters. A logger may put any text around it. */
+const FULL_LINE = /[A-Za-z\d+/]{60,}=*/g;
+/** It is masked as a whole, because the mask of records would not recognize the rest of a token. The letter of an escape such as \n is no part of it. */
+const LONG_WORD = /(?:(?<![\w+/.\\-])|(?<=\\[nrt]))[\w+/.-]{60,}=*/g;
 const BASE64 = /^[A-Za-z\d+/]+={0,2}$/;
 const WORD_OR_NUMBER = /^(?:[A-Z]?[a-z]+|[A-Z]+|\d+)$/;
 const DIGEST_OR_PATH = /^(?:[^A-Z]+|[\dA-F]+)$/;
@@ -55,9 +57,11 @@ export class PrivateKeys {
   #maskBody(line: string): string {
     const previous = this.#margins;
     this.#margins = null;
-    const text = line.replace(FULL_LINE, (found: string, at: number) => {
-      if (DIGEST_OR_PATH.test(found)) return found;
-      this.#margins = [at, line.length - at - found.length];
+    const text = line.replace(LONG_WORD, (word: string, wordAt: number) => {
+      const full = [...word.matchAll(FULL_LINE)].find(([found]) => !DIGEST_OR_PATH.test(found));
+      if (full === undefined) return word;
+      const at = wordAt + full.index;
+      this.#margins = [at, line.length - at - full[0].length];
       return '***';
     });
     if (text !== line) return text;

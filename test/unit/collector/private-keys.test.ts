@@ -92,6 +92,12 @@ test('a BEGIN line without an END hides no ordinary line', () => {
   assert.equal(masked([BEGIN, ...Array(1001).fill(BODY[0])]).indexOf(BODY[0]), 1001);
 });
 
+test('a token after a BEGIN line is not masked in part, which would hide its rest from the mask of records', () => {
+  const [run] = bodyOf(60, 80).map((line) => line.replaceAll(/[+/]/g, 'a'));
+  for (const token of [`eyJhbGciOiJIUzI1NiJ9.${run}.hunter2`, `sk-ant-api03-${run}_hunter2`])
+    assert.equal(mask(masked([BEGIN, `using ${token} now`])[1]), 'using *** now');
+});
+
 test('a key affects no other stream or container, and needs the preset', () => {
   const node = new SimulatedNode({ mask }).start();
   node.print(WEB, [BEGIN]);
