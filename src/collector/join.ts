@@ -20,8 +20,8 @@ const NAME_PARTS_MAX = 100;
 const MESSAGE_PARTS_MAX = 50;
 /** A string takes far more memory than a short text, so a step keeps no more of them. It must exceed the limits for parts. */
 const TEXTS_MAX = 128;
-/** Of a line that is kept only for comparison with the next one. */
-const PREVIOUS_CHARS = 2048;
+/** Of a line that is kept only for comparison with the next one. Shortening takes as long as reading a line of a few KiB. */
+const PREVIOUS_CHARS = { max: 8192, kept: 2048 };
 /** A record takes no lines that are this much later than its first, or a steady trickle of indented lines would be held for hours. */
 const SPAN_MICROS = 3_000_000;
 /** Python's loggers write their line and the trace at once. */
@@ -100,7 +100,7 @@ function isSequel({ text, overdueMicros }: Joined): boolean {
 
 /** Keeps the start and the end. It makes a copy, because a slice would keep the whole text in memory. */
 function shortened(line: Line): Line {
-  const ends = line.text.slice(0, PREVIOUS_CHARS / 2) + line.text.slice(-PREVIOUS_CHARS / 2);
+  const ends = line.text.slice(0, PREVIOUS_CHARS.kept / 2) + line.text.slice(-PREVIOUS_CHARS.kept / 2);
   return { ...line, text: Buffer.from(ends).toString() };
 }
 
@@ -139,7 +139,7 @@ export class Joiner {
       this.#emit(line);
       return;
     }
-    this.#previous = text.length > PREVIOUS_CHARS ? shortened(line) : line;
+    this.#previous = text.length > PREVIOUS_CHARS.max ? shortened(line) : line;
     if (previous !== null) this.idle(microsBetween(previous, line) / 1000);
     const overdue = overdueMicros(line, follows ? previous : null);
     const lines = this.#lines;

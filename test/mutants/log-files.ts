@@ -150,7 +150,7 @@ const FAULTS: Faults = {
   ],
   'the collector keeps a long line that it has passed on': [
     JOIN,
-    'text.length > PREVIOUS_CHARS',
+    'text.length > PREVIOUS_CHARS.max',
     'false',
     unfinished,
   ],

@@ -162,3 +162,13 @@ test('the start and the end of a long line still decide about the next one', () 
   assertApart(long, '  Error: failed');
   assertApart(`${long}:\n  Error: failed`);
 });
+
+test('the middle of a line of a few KiB still decides about the next line', () => {
+  const texts = ['failed', `  ${'x'.repeat(2000)} main.go:7 ${'x'.repeat(2000)}`, '  while reading'];
+  const records = [];
+  const joiner = new Joiner(({ text }) => records.push(text));
+  for (const [at, text] of texts.entries())
+    joiner.add({ text, seconds: 1, nanos: at * 1e7, start: at, end: at + 1 }, true);
+  joiner.flush();
+  assert.deepEqual(records, [texts.join('\n')]);
+});
