@@ -144,6 +144,7 @@ export function playStory(seed, { steps = 300, losesFiles = false } = {}) {
     ],
     [1, () => Object.assign(node, { isDown: !node.isDown && random.chance(0.6) })],
     [1, () => Object.assign(node, { nowMs: node.nowMs + 6000 })],
+    [0.5, () => node.collector?.hurry()],
     [1.5, () => node.collector && end()],
     [0.5, () => node.collector && end({ isGraceful: true })],
     [8, () => node.collector || tryStart(node)],

@@ -154,6 +154,65 @@ test('after SIGTERM, no line waits for the flush interval', () => {
   assert.deepEqual(node.run(500).textsOf('quiet'), ['first', 'second']);
 });
 
+describe('after SIGTERM, while a flood has deleted rotations', () => {
+  const lines = numbered('flood', 15_000);
+  function hurried() {
+    const node = new SimulatedNode({ limits }).start();
+    for (let from = 0; from < 9000; from += 3000) {
+      node.print(FLOOD, lines.slice(from, from + 3000));
+      read(node);
+      node.rotate(FLOOD, 2);
+    }
+    node.rotate(FLOOD, 2);
+    node.print(FLOOD, lines.slice(9000));
+    read(node, 4);
+    assert.ok(node.queue.bytesOf('pods') < 500_000);
+    node.collector.hurry();
+    read(node, 2);
+    return node;
+  }
+  const floodOf = (node) => node.textsOf('flood').filter((text) => !isNotice(text));
+
+  test('they survive a kill, and stay before its later lines', () => {
+    assert.deepEqual(floodOf(hurried().start().run()), lines);
+  });
+
+  test('they keep their order if the pod is deleted before another kill', () => {
+    const node = hurried().start();
+    node.isDown = true;
+    node.run().files.removeAll('/');
+    node.run().start().isDown = false;
+    assert.deepEqual(floodOf(node.run()), lines);
+  });
+
+  test('its other lines wait in their files, and a quiet pod overtakes it', () => {
+    const node = hurried();
+    assert.ok(node.queue.bytesOf('pods') < 2_400_000);
+    node.print(QUIET, ['last']);
+    for (let count = 0; count < 6; count += 1) {
+      read(node);
+      node.send();
+    }
+    assert.deepEqual(node.textsOf('quiet'), ['last']);
+    assert.deepEqual(floodOf(node.run()), lines);
+  });
+});
+
+test('after a kill, a quiet pod still overtakes a deleted Job', () => {
+  const node = new SimulatedNode({ limits }).start();
+  node.print(JOB, numbered('job', 5000));
+  read(node);
+  node.files.removeAll(JOB);
+  read(node);
+  node.start().print(QUIET, ['new']);
+  for (let count = 0; count < 6; count += 1) {
+    read(node);
+    node.send();
+  }
+  assert.deepEqual(node.textsOf('quiet'), ['new']);
+  assert.ok(node.textsOf('job').length < 5000);
+});
+
 test('a stop names what it abandons, and the next start stores a notice for a deleted Job', () => {
   const node = besideFlood();
   node.print(JOB, ['unread']);
