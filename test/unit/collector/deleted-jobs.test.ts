@@ -174,7 +174,9 @@ describe('after SIGTERM, while a flood has deleted rotations', () => {
   const floodOf = (node) => node.textsOf('flood').filter((text) => !isNotice(text));
 
   test('they survive a kill, and stay before its later lines', () => {
-    assert.deepEqual(floodOf(hurried().start().run()), lines);
+    const node = hurried().start();
+    read(node, 4);
+    assert.deepEqual(floodOf(node.run()), lines);
   });
 
   test('they keep their order if the pod is deleted before another kill', () => {
