@@ -127,6 +127,7 @@ export async function* changesOf<T extends KubernetesObject>(
       yield [changes, metadata.continue ? '' : position, lists, gap];
       gap = undefined;
     }
+    historyFailures = 0;
   }
 
   async function* watch(): AsyncGenerator<News<T>> {

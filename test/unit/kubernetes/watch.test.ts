@@ -165,6 +165,11 @@ const STORIES = {
     [list(5), ...thrice(refusal(504), check(9), watch(60_000), check(9))],
     `list now; [] 5; ${'watch 5; error; check; watch 5; check; [] 5; '.repeat(3)}watch 5`,
   ],
+  'timeouts of the first list do not count against the history': [
+    undefined,
+    [...thrice(refusal(504)), list(5), ...thrice(refusal(504), check(9)), list(9)],
+    `${'list now; error; '.repeat(3)}list now; [] 5; ${'watch 5; error; check; '.repeat(3)}list now; expired[] 9; watch 9`,
+  ],
   'a check without a version is no restore': ['5', [check(''), list(5)], 'check; list 5; [] 5; watch 5'],
 } as const;
 for (const [name, [saved, responses, story]] of Object.entries(STORIES))
