@@ -101,7 +101,7 @@ export class Source implements Listener {
   }
 
   mask(text: string): string {
-    return this.#policy.mask(text);
+    return this.#policy.mask(text, null);
   }
 
   identify(pod: PodAttributes): void {

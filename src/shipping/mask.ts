@@ -233,8 +233,8 @@ function presetOf(name: string): Preset {
   return preset;
 }
 
-/** Never throws. `origin` names the record's container in a warning. */
-export type Mask = (text: string, origin?: object) => string;
+/** Never throws. `origin` names the record's container in a warning. It is null for a trial, which loses no record. */
+export type Mask = (text: string, origin?: object | null) => string;
 
 /** Where a record that is masked as a whole is reported. */
 export interface LossReports {
@@ -276,6 +276,7 @@ export function createMask({ presets, fields, expressions }: MaskSettings, repor
     try {
       return mask(text, { steps: STEPS.perRecord + STEPS.perChar * text.length + ownSteps });
     } catch {
+      if (origin === null) return UNSEARCHED;
       reports?.metrics.countLosses('masked');
       reports?.warnings.warn('', { ...origin, bytes: Buffer.byteLength(text) }, LOSS_WARNING);
       // Searches and alerts must still find an error. A level is one of six names, so it reveals none of the text.

@@ -5,7 +5,7 @@ import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import * as fc from 'fast-check';
 import { Assembler } from '../../../src/collector/assembler.ts';
-import { createMask } from '../../../src/shipping/mask.ts';
+import { createMask, UNSEARCHED } from '../../../src/shipping/mask.ts';
 import { pathOf, SimulatedNode, START_MS } from '../../simulation/collector/node.ts';
 import { checkPartialWrites, partialWrites } from '../../support/log-files.ts';
 import { SEED } from '../../support/random.ts';
@@ -131,6 +131,17 @@ test('a cut by size does not separate a long list of cookies', () => {
   const [before, after] = ['x'.repeat(266 * KiB), `"${'y'.repeat(9 * KiB)}`];
   writeLong(node, `${before} Cookie: a=${'1'.repeat(3000)}; session=hunter2${after}`);
   assert.equal(node.run(2000).textsOf('web').at(-1), `Cookie: a=***${after}`);
+});
+
+test('the search for a place to cut counts no loss of its own', (t) => {
+  const [countLosses, warn] = [t.mock.fn(), t.mock.fn()];
+  const settings = { presets: [], fields: [], expressions: ['\\w{1,1000}\\w{1,1000}SECRET'] };
+  const costly = createMask(settings, { metrics: { countLosses }, warnings: { warn } });
+  const node = new SimulatedNode({ mask: costly }).start();
+  write(node, `annSECRET ${'a'.repeat(2000)}`);
+  write(node.run(4500), ' done ');
+  assert.deepEqual(node.run().textsOf('web'), [UNSEARCHED]);
+  assert.deepEqual([countLosses.mock.callCount(), warn.mock.callCount()], [1, 1]);
 });
 
 const listener = { masksKeys: true, mask, keeps: () => true, onRecord() {} };
