@@ -633,7 +633,7 @@ export const SWITCHES: Readonly<Record<string, Switch>> = {
   'collector.excludeLines': ofCollector(['GET /healthz'], '"GET /healthz"', COLLECTOR_SETTINGS),
   'collector.queueBytes': ofCollector('5Gi', '"queueBytes": 5368709120,', COLLECTOR_SETTINGS),
   'collector.hostPath': ofCollector('/mnt/', 'path: "/mnt/default/distributed-logger-collector"'),
-  'collector.podLogsDir': ofCollector('/data/pods', 'mountPath: "/data/pods"'),
+  'collector.podLogsDir': ofCollector('/data/pods', 'mountPath: "/data/pods"', COLLECTOR_SETTINGS),
   'collector.dockerPath': ofCollector('/docker', 'mountPath: "/docker"'),
   'collector.tokenSecret.name': ofCollector('other', 'secretName: other'),
   'collector.tokenSecret.key': ofCollector('pods', '"tokenFile": "/secrets/token/pods",', COLLECTOR_SETTINGS),
