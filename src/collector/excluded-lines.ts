@@ -16,7 +16,7 @@ export async function matcherOf(
   if (sources.length === 0) return () => false;
   const { Expression } = await import('../regexp/expression.ts');
   const onlyClasses = new Expression(ONLY_CLASSES);
-  const rules = sources.map((source) => {
+  const filters = sources.map((source) => {
     if (onlyClasses.test(source)) throw new ConfigError([classProblemOf(source)]);
     try {
       return { expression: new Expression(source), dropped: metrics?.excludedBy(source) ?? { lines: 0 } };
@@ -25,9 +25,9 @@ export async function matcherOf(
     }
   });
   return (text) => {
-    const rule = rules.find(({ expression }) => expression.test(text));
-    if (rule !== undefined) rule.dropped.lines += 1;
-    return rule !== undefined;
+    const filter = filters.find(({ expression }) => expression.test(text));
+    if (filter !== undefined) filter.dropped.lines += 1;
+    return filter !== undefined;
   };
 }
 
