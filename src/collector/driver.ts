@@ -78,18 +78,21 @@ export class Driver {
     const waiting = this.queue.topics.filter((topic) => this.queue.batchesOf(topic) > 0);
     const former = waiting.filter((topic) => !isConfigured(this.#parts.settings, topic));
     const isEarly = performance.now() - this.#startedMs < FORMER_WAIT_MS;
-    for (const topic of isEarly && former.length > 0 ? former : waiting) this.#loop.start(topic);
+    for (const topic of isEarly && former.length > 0 ? former : waiting)
+      for (const channel of this.queue.channelsOf(topic)) this.#loop.start(channel);
   }
 
   #sendingQueue(): SendingQueue {
     const { queue } = this;
     return {
-      isEmpty: (topic) => queue.batchesOf(topic) === 0,
+      isEmpty: (channel) => !queue.hasNext(channel),
       // Each stored request is removed from the disk.
       isPartlySent: () => false,
-      next: (topic) => insist(() => queue.next(topic), this.#onQueueError),
-      settle: async (topic, sequel) => {
-        await insist(() => queue.settle(topic, sequel), this.#onQueueError);
+      next: (channel) => insist(() => queue.next(channel), this.#onQueueError),
+      settle: async (channel, sequel) => {
+        await insist(() => queue.settle(channel, sequel), this.#onQueueError);
+        // A deferred batch may have waited for this request, also during the stop.
+        this.#startSending();
         // There may be room for a waiting container now.
         this.#step();
       },

@@ -17,7 +17,7 @@ export interface Tracked {
 
 export class Lane {
   readonly topic: TopicSettings;
-  /** A topic has a second lane for the containers whose files are deleted. Its batches give way to those of the first. */
+  /** A topic has a second lane for the containers whose files are deleted. Its batches do not delay those of the first. */
   readonly isDeferred: boolean;
   /** The containers that need a turn. One that needs another goes to the end. */
   readonly waiting = new Set<Tracked>();

@@ -67,7 +67,7 @@ export class Sender {
     return performance.now() - (this.#failingSinceMs.get(topic) ?? Infinity) >= DOWN_AFTER_MS;
   }
 
-  /** Send one request at a time for each topic. Rejects only with the reason of `signal`. */
+  /** Send one request at a time for each address. Rejects only with the reason of `signal`. */
   send(address: Address, request: Request, signal: AbortSignal): Promise<Outcome> {
     return this.#send<never>(address, request, signal, () => undefined);
   }
@@ -99,7 +99,7 @@ export class Sender {
         signal.throwIfAborted();
         const early = endsEarly(error);
         if (early !== undefined) return early;
-        if (failures === 1) this.#failingSinceMs.set(topic, performance.now());
+        if (!this.#failingSinceMs.has(topic)) this.#failingSinceMs.set(topic, performance.now());
         if (performance.now() - startedMs >= timeoutMs) timeoutMs = Math.min(2 * timeoutMs, TIMEOUT.maxMs);
         if (this.isDown(topic)) metrics.countFailed(topic, request.count);
         // One failure is usual: a failover, or an idle connection that the other side has just closed.

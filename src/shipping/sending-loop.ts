@@ -1,5 +1,5 @@
-// Sends a queue to the loggers, one request at a time for each topic, so that a refused topic delays no other. The queue of pod logs is on
-// the node's disk, and that of Events is in memory.
+// Sends a queue to the loggers, one request at a time for each of its channels. Topics share no channel, so a refused topic delays no other.
+// The queue of pod logs is on the node's disk, and that of Events is in memory.
 import { pause } from '../lib/backoff.ts';
 import { redirect } from './former-topics.ts';
 import type { ShippingMetrics } from './metrics.ts';
@@ -13,15 +13,14 @@ export interface Queued {
   readonly request: Request;
 }
 
-/** Each method takes the header Dlog-Topic. */
 export interface SendingQueue {
-  isEmpty(topic: string): boolean;
+  isEmpty(channel: string): boolean;
   /** True if a restart would repeat stored records unless the next request is stored too. */
-  isPartlySent(topic: string): boolean;
+  isPartlySent(channel: string): boolean;
   /** The oldest request. Null if the queue had only damaged ones. */
-  next(topic: string): Promise<Queued | null>;
+  next(channel: string): Promise<Queued | null>;
   /** Replaces the oldest request by `sequel`, which is usually empty. */
-  settle(topic: string, sequel: readonly Request[]): Promise<void>;
+  settle(channel: string, sequel: readonly Request[]): Promise<void>;
 }
 
 export interface SendingParts {
@@ -33,7 +32,7 @@ export interface SendingParts {
 
 /** Both times count from the start of the stop. */
 export interface StopWait {
-  /** After this, only a partly sent topic begins another request. */
+  /** After this, only a partly sent channel begins another request. */
   readonly sendingMs: number;
   /** After this, the requests that have no response are abandoned. */
   readonly responseMs: number;
@@ -43,7 +42,7 @@ export class SendingLoop {
   readonly #queue: SendingQueue;
   readonly #subject: string;
   readonly #parts: SendingParts;
-  /** By topic. */
+  /** By channel. */
   readonly #sending = new Map<string, Promise<void>>();
   readonly #stopped = new AbortController();
   #isClosing = false;
@@ -55,18 +54,18 @@ export class SendingLoop {
     this.#parts = parts;
   }
 
-  /** Sends the topic's requests until its queue is empty. Call it whenever the queue has grown. */
-  start(topic: string): void {
-    if (this.#sending.has(topic) || !this.#maySend(topic)) return;
-    const sending = this.#sendAll(topic).catch((error: unknown) => {
+  /** Sends the channel's requests until its queue is empty. Call it whenever the queue has grown. */
+  start(channel: string): void {
+    if (this.#sending.has(channel) || !this.#maySend(channel)) return;
+    const sending = this.#sendAll(channel).catch((error: unknown) => {
       if (!this.#stopped.signal.aborted) throw error;
     });
-    this.#sending.set(topic, sending);
+    this.#sending.set(channel, sending);
   }
 
-  /** Waits a limited time for the started topics. */
+  /** Waits a limited time for the started channels. */
   async stop({ sendingMs, responseMs }: StopWait): Promise<void> {
-    const sent = Promise.all(this.#sending.values());
+    const sent = this.#sent();
     const late = pause(responseMs, this.#stopped.signal);
     await Promise.race([sent, pause(sendingMs, this.#stopped.signal)]);
     this.#isClosing = true;
@@ -74,28 +73,33 @@ export class SendingLoop {
     this.#stopped.abort();
   }
 
-  #maySend(topic: string): boolean {
-    return this.#isClosing ? this.#queue.isPartlySent(topic) : !this.#queue.isEmpty(topic);
+  /** One channel's response may start another. */
+  async #sent(): Promise<void> {
+    while (this.#sending.size > 0 && !this.#stopped.signal.aborted) await Promise.all(this.#sending.values());
   }
 
-  async #sendAll(topic: string): Promise<void> {
+  #maySend(channel: string): boolean {
+    return this.#isClosing ? this.#queue.isPartlySent(channel) : !this.#queue.isEmpty(channel);
+  }
+
+  async #sendAll(channel: string): Promise<void> {
     // No await may separate the last check from the deletion: a `start` between them would be lost.
-    do await this.#sendNext(topic);
-    while (this.#maySend(topic));
-    this.#sending.delete(topic);
+    do await this.#sendNext(channel);
+    while (this.#maySend(channel));
+    this.#sending.delete(channel);
   }
 
-  async #sendNext(topic: string): Promise<void> {
+  async #sendNext(channel: string): Promise<void> {
     const { metrics, warn } = this.#parts;
-    const next = await this.#queue.next(topic);
+    const next = await this.#queue.next(channel);
     if (next === null) return;
     const { requests, lostRecords } = await this.#deliver(next.address, next.request);
-    await this.#queue.settle(topic, requests);
+    await this.#queue.settle(channel, requests);
     if (lostRecords === 0) return;
     metrics.countLosses('rejected', lostRecords);
     warn(
       `${this.#subject} were lost: the loggers rejected records for their size`,
-      `${lostRecords} for ${topic}`,
+      `${lostRecords} for ${next.address.topic}`,
     );
   }
 

@@ -120,8 +120,14 @@ const FAULTS: Faults = {
   'collector queue: numbers begin again after a snapshot': [QUEUE, 'this.#last = this.#through;', '', queue],
   'collector queue: a deferred batch overtakes an earlier one': [
     QUEUE,
-    'late.number < first.number',
-    'true',
+    '(batches[0]?.number ?? Infinity)',
+    'Infinity',
+    queue,
+  ],
+  'collector queue: a stop leaves a deferred batch that waited': [
+    DRIVER,
+    'stop.\n        this.#startSending();',
+    'stop.',
     queue,
   ],
   'collector queue: a response settles another request': [QUEUE, 'lane.current ??=', 'lane.current =', queue],

@@ -65,13 +65,13 @@ const FAULTS: Faults = {
     'true',
     sender,
   ],
-  'shipping: a topic has two requests under way': [LOOP, 'this.#sending.has(topic) || ', '', loop],
-  'shipping: a topic that was empty is never sent again': [LOOP, 'this.#sending.delete(topic);', '', loop],
+  'shipping: a topic has two requests under way': [LOOP, 'this.#sending.has(channel) || ', '', loop],
+  'shipping: a topic that was empty is never sent again': [LOOP, 'this.#sending.delete(channel);', '', loop],
   'shipping: a damaged request ends the loop': [LOOP, 'if (next === null) return;', '', loop],
   'shipping: the halves of a large request are dropped': [
     LOOP,
-    'settle(topic, requests)',
-    'settle(topic, [])',
+    'settle(channel, requests)',
+    'settle(channel, [])',
     loop,
   ],
   'shipping: a rejected record is not counted': [

@@ -128,8 +128,12 @@ export class SimulatedNode {
     for (let turn = 0; turn < turns && !this.store.isKilled && this.collector.work(this.nowMs); turn += 1);
   }
 
-  /** Sends the oldest request of a topic. Returns false if there is none. */
-  send(name = 'pods', { losesResponse = false } = {}) {
+  /** Sends the oldest request of each of a topic's channels. Returns false if there is none. */
+  send(name = 'pods', options = {}) {
+    return this.queue.channelsOf(name).filter((channel) => this.sendOn(channel, options)).length > 0;
+  }
+
+  sendOn(name, { losesResponse = false } = {}) {
     const next = this.queue.next(name);
     if (next === null) return false;
     const outcome = this.#receive(next);

@@ -140,7 +140,9 @@ export function playStory(seed, { steps = 300, losesFiles = false } = {}) {
       () =>
         node.collector &&
         !node.isDown &&
-        node.send(random.pick(topics).name, { losesResponse: random.chance(0.2) }),
+        node.sendOn(random.pick(topics).name + random.pick(['', '', '#deferred']), {
+          losesResponse: random.chance(0.2),
+        }),
     ],
     [1, () => Object.assign(node, { isDown: !node.isDown && random.chance(0.6) })],
     [1, () => Object.assign(node, { nowMs: node.nowMs + 6000 })],

@@ -59,6 +59,7 @@ describe('while the loggers are slow', () => {
   for (const queueBytes of [2 ** 28, 600_000])
     test(`a quiet pod overtakes a deleted Job, which a flood does not stop, with a queue of ${queueBytes} bytes`, () => {
       const node = besideFlood({ settings: { queueBytes } });
+      node.print(FLOOD, numbered('more', 15_000));
       node.print(JOB, numbered('job', 5000));
       read(node);
       node.files.removeAll(JOB);
@@ -73,7 +74,7 @@ describe('while the loggers are slow', () => {
         assert.equal(node.textsOf('quiet').at(-1), `new ${round}`);
         assert.ok(node.queue.bytesOf('pods') < queueBytes + 400_000);
       }
-      assert.ok(node.textsOf('job').length > 2000 && node.textsOf('flood').length < 10_000);
+      assert.ok(node.textsOf('job').length === 5000 && node.textsOf('flood').length < 25_000);
       assert.equal(node.run().textsOf('job').length, 5000);
     });
 

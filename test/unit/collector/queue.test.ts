@@ -88,21 +88,55 @@ test('no batch gets a number that the snapshot includes', () => {
   assert.equal(open().positions.size, 0);
 });
 
-test('deferred batches wait for the earlier ones, and take turns with the later ones', () => {
-  const { open, queue } = setUp('a');
-  for (const text of ['b', 'X', 'Y', 'Z', 'c', 'd'])
-    queue.add(/[A-Z]/.test(text) ? deferred(ADDRESS) : ADDRESS, requestsOf(text), {});
-  assert.equal(drained(open()).join(''), 'abXcYdZ');
+test('deferred batches wait for the earlier ones, and are sent beside the later ones', () => {
+  const { open, queue: first } = setUp('a');
+  for (const text of ['b', 'X', 'Y', 'c', 'd', 'e', 'Z'])
+    first.add(/[A-Z]/.test(text) ? deferred(ADDRESS) : ADDRESS, requestsOf(text), {});
+  const [queue, rounds] = [open(), []];
+  while (queue.batchesOf('pods') > 0) {
+    const channels = queue.channelsOf('pods');
+    rounds.push(channels.map((channel) => queue.next(channel).request.body).join(''));
+    for (const channel of channels) queue.settle(channel, []);
+  }
+  assert.deepEqual(rounds, ['a', 'b', 'cX', 'dY', 'e', 'Z']);
 });
 
-test('a response settles the request that was sent, although a batch was added meanwhile', () => {
+function driving(queue) {
+  const responses = new Map();
+  const driver = new Driver({
+    settings: { topics: [topic('pods')] },
+    queue,
+    collector: { poll() {}, work: () => false, stop: () => [] },
+    metrics: {},
+    warn() {},
+    sender: { send: (_, { body }) => new Promise((resolve) => responses.set(body.toString(), resolve)) },
+  });
+  async function respond(text) {
+    await nextTurn();
+    responses.get(text)({ kind: 'stored', rejected: 0 });
+    await nextTurn();
+  }
+  return { driver, respond, sent: () => [...responses.keys()].join('') };
+}
+
+test('a deferred request without a response delays no later batch', async () => {
   const { queue } = setUp();
-  for (const text of ['X', 'Y']) queue.add(deferred(ADDRESS), requestsOf(text), {});
-  queue.settle('pods', []);
-  queue.next('pods');
-  queue.add(ADDRESS, requestsOf('a'), {});
-  queue.settle('pods', []);
-  assert.deepEqual(drained(queue), ['a']);
+  queue.add(deferred(ADDRESS), requestsOf('X'), {});
+  queue.add(ADDRESS, requestsOf('a', 'b'), {});
+  const { driver, respond } = driving(queue);
+  for (const text of 'abX') await respond(text);
+  await driver.stop(0);
+  assert.equal(queue.batchesOf('pods'), 0);
+});
+
+test('a stop sends the deferred batch that waited for an earlier one', async () => {
+  const { queue } = setUp('a');
+  queue.add(deferred(ADDRESS), requestsOf('X', 'Y'), {});
+  const { driver, respond, sent } = driving(queue);
+  const stopping = driver.stop(0);
+  for (const text of 'aXY') await respond(text);
+  await stopping;
+  assert.deepEqual([sent(), queue.batchesOf('pods')], ['aXY', 0]);
 });
 
 test('while a batch may be on the disk after a failed write, no other topic’s batch takes its number', (t) => {
