@@ -2,7 +2,8 @@
 import { insist } from '../shipping/insist.ts';
 import { SendingLoop, type SendingParts, type SendingQueue } from '../shipping/sending-loop.ts';
 import { isConfigured } from '../shipping/settings.ts';
-import { type Collector, POLL_MS } from './collector.ts';
+import type { Collector } from './collector.ts';
+import { POLL_MS } from './pace.ts';
 import type { Queue } from './queue.ts';
 
 interface DriverParts extends SendingParts {

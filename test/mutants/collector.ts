@@ -2,6 +2,8 @@
 import { type Faults, mutantsOf, unit } from './faults.ts';
 
 const COLLECTOR = 'src/collector/collector.ts';
+const PACE = 'src/collector/pace.ts';
+const LISTING = 'src/collector/listing.ts';
 const QUEUE = 'src/collector/queue.ts';
 const STORE = 'src/collector/store.ts';
 const RESERVE = 'src/collector/reserve.ts';
@@ -38,23 +40,18 @@ const FAULTS: Faults = {
   ],
   'the collector’s queue sends a damaged request': [QUEUE, 'crc32(body) === listed.crc', 'true', scenarios],
   'the collector reads on while its disk is full': [
-    COLLECTOR,
-    'this.#failed !== null || this.#isFull(lane)',
+    PACE,
+    'this.failed !== null || this.isFull(lane)',
     'false',
     scenarios,
   ],
   'the collector lets a flood fill the queue': [
-    COLLECTOR,
+    PACE,
     'queue.batchesOf(header) < BATCHES_AHEAD',
     'true',
     scenarios,
   ],
-  'the collector takes an unlisted directory for deleted': [
-    COLLECTOR,
-    'unlisted.push(start);',
-    '',
-    scenarios,
-  ],
+  'the collector takes an unlisted directory for deleted': [LISTING, 'unlisted.push(start);', '', scenarios],
   'the collector reads before it knows the pod': [
     COLLECTOR,
     'if (!source.isIdentified) return;',
@@ -139,7 +136,7 @@ const FAULTS: Faults = {
   ],
   'collector queue: another topic is written after a failed write': [
     COLLECTOR,
-    'if (this.#failed !== null && this.#failed !== lane) return;',
+    'if (this.#pace.failed !== null && this.#pace.failed !== lane) return;',
     '',
     queue,
   ],
@@ -152,7 +149,7 @@ const FAULTS: Faults = {
   ],
   'collector jobs: deferred lines overtake those in memory': [
     COLLECTOR,
-    'lane.shares.has(tracked) && this.#failed === null',
+    'lane.shares.has(tracked) && this.#pace.failed === null',
     'false',
     jobs,
   ],
@@ -163,19 +160,19 @@ const FAULTS: Faults = {
     jobs,
   ],
   'collector jobs: deferred batches stop the other containers': [
-    COLLECTOR,
+    PACE,
     'if (queue.deferredOf(header) > 0)',
     'if (false)',
     jobs,
   ],
   'collector jobs: new lines of an idle pod leave no trace': [
-    COLLECTOR,
+    PACE,
     'lane.hasUnsaved && !hasRoom',
     'false',
     jobs,
   ],
   'collector jobs: a new container leaves no trace': [
-    COLLECTOR,
+    PACE,
     'lane.isUrgent || lane.isDeferred',
     'lane.isDeferred',
     jobs,
@@ -188,8 +185,8 @@ const FAULTS: Faults = {
   ],
   'collector jobs: the reserve replaces the position of a running pod': [
     COLLECTOR,
-    '!this.#mayExist(key)',
-    'true',
+    'if (!mayExist(files',
+    'if (true || !mayExist(files',
     jobs,
   ],
   'collector jobs: an obsolete reserve is used': [RESERVE, 'list?.batch === batch', 'list', jobs],
@@ -250,7 +247,7 @@ const FAULTS: Faults = {
   ],
   'collector rare: a failed batch stays on the disk if its retry is empty': [
     COLLECTOR,
-    ' || this.#failed !== null)\n        queue.add',
+    ' || this.#pace.failed !== null)\n        queue.add',
     ')\n        queue.add',
     queue,
   ],

@@ -1,5 +1,6 @@
 // One node with the real collector, in simulated time. Its loggers recognize only the retry of a sender's last request, as after a failover.
-import { Collector, POLL_MS } from '../../../src/collector/collector.ts';
+import { Collector } from '../../../src/collector/collector.ts';
+import { POLL_MS } from '../../../src/collector/pace.ts';
 import { Queue } from '../../../src/collector/queue.ts';
 import { entriesOf } from '../../../src/shipping/otlp.ts';
 import { sequelOf } from '../../../src/shipping/rejections.ts';
