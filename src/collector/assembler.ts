@@ -36,7 +36,7 @@ export class Assembler {
     this.#stream = stream;
     this.#listener = listener;
     this.#joiner = joins ? new Joiner((record) => this.#pass(record)) : null;
-    this.#keys = listener.masksKeys ? new PrivateKeys(isInKey) : null;
+    this.#keys = listener.masksKeys ? new PrivateKeys(isInKey, (text) => listener.mask(text)) : null;
   }
 
   get hasParts(): boolean {

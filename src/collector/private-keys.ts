@@ -17,15 +17,47 @@ const OTHER_LINES_MAX = 5;
 /** An RSA key of 16,384 bits has 200. */
 const LINES_MAX = 1000;
 
+/** How much text surrounds the key in a line. Null if that has none of the key. */
+type Margins = readonly [before: number, after: number] | null;
+
+function withoutKey(line: string, previous: Margins): [string, Margins] {
+  const fence = line.search(FENCE);
+  const body = fence < 0 ? line : line.slice(0, fence);
+  const [text, margins] = maskBody(body, previous);
+  return [text + line.slice(body.length), margins];
+}
+
+function maskBody(line: string, previous: Margins): [string, Margins] {
+  let margins: Margins = null;
+  const text = line.replace(LONG_WORD, (word: string, wordAt: number) => {
+    const full = [...word.matchAll(FULL_LINE)].find(([found]) => !DIGEST_OR_PATH.test(found));
+    if (full === undefined) return word;
+    const at = wordAt + full.index;
+    margins = [at, line.length - at - full[0].length];
+    return '***';
+  });
+  if (text !== line) return [text, margins];
+  // The last line is shorter, and so is one that was cut.
+  const [before, after] = previous ?? [0, 0];
+  const found = line.slice(before, Math.max(0, line.length - after)).trim();
+  if (!BASE64.test(found) || WORD_OR_NUMBER.test(found)) return [line, null];
+  const isRandom = found.length >= FRAGMENT_MIN_CHARS && /[\d+]/.test(found) && !DIGEST_OR_PATH.test(found);
+  if (!isRandom && (previous === null || found.length % 4 > 0)) return [line, null];
+  const at = line.indexOf(found, before);
+  return [`${line.slice(0, at)}***${line.slice(at + found.length)}`, isRandom ? [before, after] : null];
+}
+
 /** The state of one output stream. */
 export class PrivateKeys {
+  readonly #maskRecord: (text: string) => string;
   #linesLeft: number;
   #otherLines = 0;
-  /** How much text surrounded the key in the previous line. Null if that had none of the key. */
-  #margins: readonly [before: number, after: number] | null;
+  /** Of the previous line. */
+  #margins: Margins;
 
   /** `isOpen` continues a key after a restart. */
-  constructor(isOpen: boolean) {
+  constructor(isOpen: boolean, maskRecord: (text: string) => string) {
+    this.#maskRecord = maskRecord;
     this.#linesLeft = isOpen ? LINES_MAX : 0;
     this.#margins = isOpen ? [0, 0] : null;
   }
@@ -46,33 +78,14 @@ export class PrivateKeys {
   }
 
   #maskInKey(line: string): string {
-    const fence = line.search(FENCE);
-    const body = fence < 0 ? line : line.slice(0, fence);
-    const text = this.#maskBody(body);
-    this.#otherLines = text === body ? this.#otherLines + 1 : 0;
-    this.#linesLeft = fence >= 0 || this.#otherLines > OTHER_LINES_MAX ? 0 : this.#linesLeft - 1;
-    return text + line.slice(body.length);
-  }
-
-  #maskBody(line: string): string {
     const previous = this.#margins;
-    this.#margins = null;
-    const text = line.replace(LONG_WORD, (word: string, wordAt: number) => {
-      const full = [...word.matchAll(FULL_LINE)].find(([found]) => !DIGEST_OR_PATH.test(found));
-      if (full === undefined) return word;
-      const at = wordAt + full.index;
-      this.#margins = [at, line.length - at - full[0].length];
-      return '***';
-    });
-    if (text !== line) return text;
-    // The last line is shorter, and so is one that was cut.
-    const [before, after] = previous ?? [0, 0];
-    const found = line.slice(before, Math.max(0, line.length - after)).trim();
-    if (!BASE64.test(found) || WORD_OR_NUMBER.test(found)) return line;
-    const isRandom = found.length >= FRAGMENT_MIN_CHARS && /[\d+]/.test(found) && !DIGEST_OR_PATH.test(found);
-    if (!isRandom && (previous === null || found.length % 4 > 0)) return line;
-    const at = line.indexOf(found, before);
-    if (isRandom) this.#margins = [before, after];
-    return `${line.slice(0, at)}***${line.slice(at + found.length)}`;
+    const [text, margins] = withoutKey(line, previous);
+    this.#margins = margins;
+    this.#otherLines = text === line ? this.#otherLines + 1 : 0;
+    this.#linesLeft = FENCE.test(line) || this.#otherLines > OTHER_LINES_MAX ? 0 : this.#linesLeft - 1;
+    if (text === line) return line;
+    // The masked word may include the name by which the mask of records finds a secret. The order of the two masks then matters.
+    const [inReverse] = withoutKey(this.#maskRecord(line), previous);
+    return this.#maskRecord(text) === inReverse ? text : '***';
   }
 }

@@ -178,7 +178,8 @@ const FAULTS: Faults = {
     'false',
     keys,
   ],
-  'the collector masks a certificate after an unfinished key': [KEYS, 'fence >= 0 ||', '', keys],
+  'the collector masks a certificate after an unfinished key': [KEYS, 'FENCE.test(line) ||', '', keys],
+  'the mask of keys hides the name of a password': [KEYS, "? text : '***'", '? text : text', keys],
   'the collector never leaves an unfinished key': [KEYS, 'this.#otherLines > OTHER_LINES_MAX', 'false', keys],
   'the collector masks a word after an unfinished key': [KEYS, 'WORD_OR_NUMBER.test(found)', 'false', keys],
   'the collector continues in the middle of a long line of the file': [

@@ -20,8 +20,8 @@ function bodyOf(sizeBytes: number, width = 64, seed = 1): string[] {
 const BODY = bodyOf(100);
 const HIDDEN = ['***', '***', '***'];
 
-function masked(lines: string[]): string[] {
-  const keys = new PrivateKeys(false);
+function masked(lines: string[], maskRecord = mask): string[] {
+  const keys = new PrivateKeys(false, maskRecord);
   return lines.map((line) => keys.mask(line));
 }
 
@@ -96,6 +96,31 @@ test('a token after a BEGIN line is not masked in part, which would hide its res
   const [run] = bodyOf(60, 80).map((line) => line.replaceAll(/[+/]/g, 'a'));
   for (const token of [`eyJhbGciOiJIUzI1NiJ9.${run}.hunter2`, `sk-ant-api03-${run}_hunter2`])
     assert.equal(mask(masked([BEGIN, `using ${token} now`])[1]), 'using *** now');
+});
+
+test('the mask of keys reveals nothing that the mask of records alone hides', () => {
+  const SECRET = 'Zq7~Zq7';
+  const full = createMask({ presets: ['passwords', 'tokens'], fields: ['pin'], expressions: ['card#\\S+'] });
+  const names = ['_password=', '.token: ', '-pin=', 'pwd=', '_secret":"', 'card#', '/mysql -p', '://ann:'];
+  const part = fc.oneof(
+    fc.constantFrom(...BODY, ' ', '"', '@db', '\\n', 'ok', END),
+    fc.tuple(fc.constantFrom('', ...BODY), fc.constantFrom(...names)).map((two) => two.join('') + SECRET),
+  );
+  const line = fc.array(part, { minLength: 1, maxLength: 4 }).map((parts) => parts.join(''));
+  const count = (text: string) => full(text).split('Zq7').length;
+  const check = (lines: string[]) => {
+    for (const [at, text] of masked([BEGIN, ...lines], full)
+      .slice(1)
+      .entries())
+      assert.ok(count(text) <= count(lines[at]), text);
+  };
+  fc.assert(fc.property(fc.array(line, { maxLength: 3 }), check), { seed: SEED, numRuns: 300 });
+});
+
+test('a line is masked as a whole only if the two masks get in the way of each other', () => {
+  const node = new SimulatedNode({ mask }).start();
+  node.print(WEB, [BEGIN, `a ${BODY[0]}_password=hunter2`, `b ${BODY[0]} password=hunter2`]);
+  assert.deepEqual(node.run().textsOf('web'), [BEGIN, '***', 'b *** password=***']);
 });
 
 test('a key affects no other stream or container, and needs the preset', () => {
