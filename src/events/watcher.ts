@@ -2,6 +2,7 @@
 import type { CoreV1Event, KubernetesObject, V1Pod } from '@kubernetes/client-node';
 import type { News } from '../kubernetes/index.ts';
 import { pause } from '../lib/backoff.ts';
+import { type Gap, isLoss } from './gap.ts';
 import type { Outbox, Parcel } from './outbox.ts';
 import { knownPods, notePod, reportOf } from './pods.ts';
 import { Progress } from './progress.ts';
@@ -23,8 +24,6 @@ export interface WatcherHooks {
 const POD_WAIT_MS = 500;
 /** This many reads of Events wait for their pods at the same time, so that the wait does not limit the rate in a storm. */
 const WAITING_READS_MAX = 32;
-/** Kubernetes keeps this much history. If a watch expires sooner, the cluster was quiet, and the list has the few Events since then. */
-const HISTORY_MS = 5 * 60_000;
 /** The time of an Event comes from the clock of its sender. */
 const CLOCK_ERROR_MS = 60_000;
 const { signal: NEVER } = new AbortController();
@@ -54,6 +53,10 @@ export class Watcher {
   #pods: Progress;
   /** In the list after a restore, earlier Events are from the backup, and were reported before. */
   #newSinceMs = 0;
+  /** The first failure of the watch of Events since its latest position. */
+  #failedMs: number | null = null;
+  /** Set from a gap in the Events until its notice, or the end of its list. */
+  #gap: Gap | null = null;
   /** Set while the watch of pods is interrupted. */
   #podsResumed: PromiseWithResolvers<void> | null = null;
   /** The states as they were when all their lines were last stored. */
@@ -110,8 +113,7 @@ export class Watcher {
       await this.#outbox.add(parcels);
       if (!position) continue;
       this.isCurrent = true;
-      this.#podsResumed?.resolve();
-      this.#podsResumed = null;
+      this.resumePods();
       // Events need their pods, so they wait for the end of the list.
       if (!this.isListed) void this.#followEvents(events);
       this.isListed = true;
@@ -121,6 +123,16 @@ export class Watcher {
   /** Until the watch of pods goes on, Events about unknown pods wait, because such a pod may have opted out. */
   interruptPods(): void {
     this.#podsResumed ??= Promise.withResolvers();
+  }
+
+  resumePods(): void {
+    this.#podsResumed?.resolve();
+    this.#podsResumed = null;
+  }
+
+  /** For each failure of the watch of Events. */
+  interruptEvents(): void {
+    this.#failedMs ??= Date.now();
   }
 
   async sendStates(): Promise<void> {
@@ -143,12 +155,14 @@ export class Watcher {
     const reads: Promise<void>[] = [];
     for await (const news of watch) {
       const readMs = Date.now();
+      const failedMs = this.#failedMs ?? readMs;
+      if (news[1]) this.#failedMs = null;
       const events = news[0].flatMap(({ type, object }) =>
         type === 'OLD' || type === 'DELETED' ? [] : object,
       );
       const lacksPod = events.some((event) => reportOf(this.#known, event).pod === undefined);
       const turn = Promise.all([reads.at(-1), lacksPod && this.#waitForPods()]);
-      reads.push(turn.then(() => this.#sendEvents(events, news, readMs)));
+      reads.push(turn.then(() => this.#sendEvents(events, news, readMs, failedMs)));
       if (reads.length >= WAITING_READS_MAX) await reads.shift();
       if (this.#isStopping) return;
     }
@@ -161,7 +175,12 @@ export class Watcher {
     await this.#waitForPods();
   }
 
-  async #sendEvents(read: readonly CoreV1Event[], news: News<CoreV1Event>, readMs: number): Promise<void> {
+  async #sendEvents(
+    read: readonly CoreV1Event[],
+    news: News<CoreV1Event>,
+    readMs: number,
+    failedMs: number,
+  ): Promise<void> {
     if (this.#isStopping) return;
     const [changes, position, list, gap] = news;
     const { taken } = this.#events;
@@ -169,7 +188,15 @@ export class Watcher {
       this.#events = new Progress({ ...taken, position: '' });
       this.#newSinceMs = (taken.timeMs ?? 0) - CLOCK_ERROR_MS;
     }
-    const parcels = gap ? this.#noticeOfGap(taken.timeMs ?? readMs, readMs) : [];
+    // A restore removes the Events that would show whether the API server was up.
+    if (gap)
+      this.#gap = {
+        sinceMs: taken.timeMs ?? readMs,
+        failedMs: gap === 'restored' ? readMs : failedMs,
+        endMs: readMs,
+      };
+    const parcels = this.#gap && isLoss(this.#gap, read) ? [this.#noticeOf(this.#gap)] : [];
+    if (position || parcels.length > 0) this.#gap = null;
     const events = read.filter(
       (event) => this.#newSinceMs <= 0 || (lastMsOf(event) ?? readMs) >= this.#newSinceMs,
     );
@@ -185,12 +212,10 @@ export class Watcher {
     await this.#outbox.add(parcels);
   }
 
-  /** Empty if the gap is too short to have hidden an Event. */
-  #noticeOfGap(sinceMs: number, nowMs: number): Parcel[] {
-    if (nowMs - sinceMs <= HISTORY_MS) return [];
+  #noticeOf({ sinceMs }: Gap): Parcel {
     const since = new Date(sinceMs).toISOString();
     const loss = `Kubernetes no longer has the changes since ${since}, so Events and container failures may be missing`;
     this.#hooks.onLoss(loss);
-    return [{ reports: [{ loss }], onSettled: this.#events.hold() }];
+    return { reports: [{ loss }], onSettled: this.#events.hold() };
   }
 }

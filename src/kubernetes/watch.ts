@@ -97,7 +97,8 @@ function waitMsAfter(error: unknown, failures: number): number {
 
 /**
  * Yields the objects as they were at the resourceVersion `saved`, and then each change. If Kubernetes lacks that history, it yields the
- * present objects. `fieldSelector` is for a few objects among many, such as the pods of one node.
+ * present objects. `fieldSelector` is for a few objects among many, such as the pods of one node. `onSteady` is called when a watch
+ * has lasted for a moment, because a quiet one may yield nothing for a minute.
  */
 export async function* changesOf<T extends KubernetesObject>(
   api: ApiClient,
@@ -105,7 +106,7 @@ export async function* changesOf<T extends KubernetesObject>(
   saved: string | undefined,
   onError: (error: unknown) => void,
   fieldSelector = '',
-  clock = CLOCK,
+  { clock = CLOCK, onSteady = (): void => {} } = {},
 ): AsyncGenerator<News<T>> {
   const fields = fieldSelector ? { fieldSelector } : {};
   // The API server's cache has an index by node, but it serves only version 0 before Kubernetes 1.31. etcd would read all pods.
@@ -136,6 +137,7 @@ export async function* changesOf<T extends KubernetesObject>(
     const body = await api.send<AsyncIterable<Buffer>>('list', path, null, signal, { isStream: true });
     const startMs = clock.now();
     const hasLasted = (ms: number): boolean => clock.now() - startMs >= ms;
+    const steady = setTimeout(onSteady, SHORT_WATCH_MS);
     let isWhole = false;
     try {
       for await (const changes of batchesOf<T>(body)) {
@@ -149,6 +151,7 @@ export async function* changesOf<T extends KubernetesObject>(
       // A load balancer may cut every idle watch, and such a watch still shows that the cluster is quiet.
       onError(error);
     } finally {
+      clearTimeout(steady);
       if (hasLasted(SHORT_WATCH_MS)) failures = 0;
     }
     if (!hasLasted(SHORT_WATCH_MS)) throw new Error('the watch ended at once');

@@ -2,11 +2,13 @@
 import { mutantsOf, unit } from './faults.ts';
 
 const STATES = 'src/events/states.ts';
+const GAP = 'src/events/gap.ts';
 const LOOP = 'src/shipping/sending-loop.ts';
 const PROGRESS = 'src/events/progress.ts';
 const SAVED = 'src/events/saved.ts';
 const WATCH = 'src/kubernetes/watch.ts';
 const WATCHER = 'src/events/watcher.ts';
+const outages = unit('events/outages');
 const saved = unit('events/saved');
 const watch = unit('kubernetes/watch');
 const watcher = unit('events/watcher');
@@ -78,11 +80,22 @@ export const WATCHER_MUTANTS = mutantsOf({
     watcher,
   ],
   'watcher: a rollout is reported as a loss': [
-    WATCHER,
-    'if (nowMs - sinceMs <= HISTORY_MS) return [];',
-    '',
+    GAP,
+    'if (endMs - sinceMs <= HISTORY_MS) return false;',
+    'if (endMs - sinceMs <= HISTORY_MS) return true;',
     watcher,
   ],
+  'outage: it is reported as a loss': [GAP, 'failedMs - sinceMs > HISTORY_MS', 'true', outages],
+  'outage: it hides that Events have expired': [GAP, ' || endMs - sinceMs > EVENT_TTL_MS', '', outages],
+  'outage: a partition passes for one': [GAP, '.flatMap(writesOf)', '.flatMap(() => [])', outages],
+  'outage: it never ends': [WATCHER, 'if (news[1]) this.#failedMs = null;', '', outages],
+  'outage: a quiet watch of pods does not end it': [
+    WATCH,
+    'setTimeout(onSteady,',
+    'setTimeout(() => {},',
+    outages,
+  ],
+  'outage: a broken watch of pods ends it': [WATCH, 'clearTimeout(steady);', '', outages],
   'watcher: the position passes an unsent notice': [WATCHER, 'this.#events.hold()', '() => {}', watcher],
   'watcher: a watch that is behind counts as current': [
     WATCHER,

@@ -226,6 +226,16 @@ test('Events go on after a restore of etcd, and a long absence is reported as a 
   assert.equal(await losses(), 1);
 });
 
+test('an Event about an unknown pod is stored after the watches were cut, although no pod changes', async (t) => {
+  const { kube, events, stored } = await setUp(t);
+  kube.put('events', event('shop/Service/web', 'Before'));
+  events.start();
+  await stored(1);
+  kube.restore(kube.version);
+  kube.put('events', event('shop/Pod/gone', 'Killing'));
+  assert.equal(lineOf((await stored(2))[1]).reason, 'Killing');
+});
+
 test('a stuck pod is in trouble until it recovers or is deleted, also while no watcher runs', async (t) => {
   const { api, kube, events, stored } = await setUp(t, { mask: { presets: ['passwords'] } });
   await using client = new LogClient({ target: api });

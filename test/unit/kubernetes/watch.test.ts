@@ -47,7 +47,7 @@ async function run(saved: string | undefined, responses) {
   const clock = { now: () => nowMs, sleep: async (ms: number) => void waits.push(ms) };
   const onError = () => story.push('error');
   void (async () => {
-    for await (const news of changesOf({ send } as never, 'events', saved, onError, '', clock)) {
+    for await (const news of changesOf({ send } as never, 'events', saved, onError, '', { clock })) {
       const [changes, position, , gap] = news;
       const named = changes.map(({ type, object }) => `${type} ${object.metadata.resourceVersion}`);
       story.push(`${gap ?? ''}[${named}] ${position}`.trim());
