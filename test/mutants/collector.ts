@@ -127,7 +127,6 @@ const FAULTS: Faults = {
     'stop.',
     queue,
   ],
-  'collector queue: a response settles another request': [QUEUE, 'lane.current ??=', 'lane.current =', queue],
   'collector queue: tiny requests fill the disk with files': [
     QUEUE,
     'Math.max(plainBytes, REQUEST_MIN_BYTES)',
@@ -271,8 +270,8 @@ const FAULTS: Faults = {
   ],
   'collector rare: an error of the disk ends the sending': [
     DRIVER,
-    'await insist(() => queue.settle(topic, sequel), this.#onQueueError);',
-    'queue.settle(topic, sequel);',
+    'await insist(() => queue.settle(channel, sequel), this.#onQueueError);',
+    'queue.settle(channel, sequel);',
     queue,
   ],
 };

@@ -28,7 +28,12 @@ const FAULTS: Faults = {
     '',
     sender,
   ],
-  'shipping: each failure begins the outage again': [SENDER, 'if (failures === 1) ', '', sender],
+  'shipping: each failure begins the outage again': [
+    SENDER,
+    'if (!this.#failingSinceMs.has(topic)) ',
+    '',
+    sender,
+  ],
   'shipping: a failover counts as an outage': [SENDER, 'DOWN_AFTER_MS = 10_000', 'DOWN_AFTER_MS = 0', sender],
   'shipping: the timeout never grows': [SENDER, '2 * timeoutMs', 'timeoutMs', sender],
   'shipping: a quick failure doubles the timeout': [
