@@ -88,6 +88,7 @@ export class Sender {
     const { warnings, metrics } = this.#parts;
     const { topic } = address;
     let timeoutMs = TIMEOUT.firstMs;
+    let firstFailureMs: number | undefined;
     for (let failures = 1; ; failures += 1) {
       const startedMs = performance.now();
       try {
@@ -101,7 +102,9 @@ export class Sender {
         if (early !== undefined) return early;
         if (!this.#failingSinceMs.has(topic)) this.#failingSinceMs.set(topic, performance.now());
         if (performance.now() - startedMs >= timeoutMs) timeoutMs = Math.min(2 * timeoutMs, TIMEOUT.maxMs);
-        if (this.isDown(topic)) metrics.countFailed(topic, request.count);
+        // Not `isDown`: this request may be stuck while the topic's other channel succeeds.
+        firstFailureMs ??= performance.now();
+        if (performance.now() - firstFailureMs >= DOWN_AFTER_MS) metrics.countFailed(topic, request.count);
         // One failure is usual: a failover, or an idle connection that the other side has just closed.
         if (failures > 1) warnings.warn(topic, { topic }, `the lines wait: ${this.#problemOf(error)}`);
         await pause(backoffMs(failures, BACKOFF), signal);

@@ -148,6 +148,18 @@ test(
   },
 );
 
+test('a stuck request counts as failed while other requests of its topic succeed', BOUNDED, async (t) => {
+  const refusedAfterOther = async (response) => {
+    await sender.send({ ...PODS, sender: 'other' }, REQUEST, stop.signal);
+    clock.nowMs += 5000;
+    refused(503)(response);
+  };
+  const script = [refused(503), refusedAfterOther, stored, refusedAfterOther, stored, stored];
+  const { sender, clock, stop, send, counted } = setUp(t, await loggerWith(t, ...script));
+  assert.deepEqual(await send(), STORED);
+  assert.deepEqual([await counted('sent'), await counted('send_failed')], [21, 7]);
+});
+
 test('one failure causes no warning, and no outage later on', BOUNDED, async (t) => {
   const { sender, clock, send, warnings } = setUp(
     t,
