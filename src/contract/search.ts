@@ -136,14 +136,19 @@ export const SEARCH_HINT = object(
     },
     detail: { ...text, description: 'A sentence for people. It may quote the query and the records' },
     query: { ...text, description: 'A corrected query to try' },
+    time: { ...time, description: 'With `deleted-period`: lines before this time may have been deleted' },
   },
-  ['query'],
+  ['query', 'time'],
 );
 export interface SearchHint extends ValueOf<typeof SEARCH_HINT> {}
 
 /** The hint that says why an answer lacks topics. */
 export const gapIn = (hints: readonly SearchHint[] = []): SearchHint | undefined =>
   hints.find(({ code }) => code === 'shared-topic' || code === 'access-unavailable');
+
+/** The hint that the period begins before the oldest kept line. It is the normal state of a busy log, and no failure. */
+export const deletionIn = (hints: readonly SearchHint[] = []): SearchHint | undefined =>
+  hints.find(({ code }) => code === 'deleted-period');
 
 const hints = {
   type: 'array',
