@@ -3,6 +3,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import {
   type ContextEnd,
+  deletionIn,
   gapIn,
   type Level,
   type SearchEnd,
@@ -299,9 +300,11 @@ export async function* searchPages(
     // A topic that joins later has no place in the cursor, so the gap stays.
     gap ??= gapIn(end.hints);
     if (gap && !gapIn(hints)) hints = [gap, ...(hints ?? [])];
+    const deletion = deletionIn(end.hints);
+    if (deletion && !deletionIn(hints)) hints = [...(hints ?? []), deletion];
     // Going backward, later pages do not cover what was committed after the first. Going forward, both cursors are the same.
     if (end.follow !== end.cursor) firstFollow ??= end.follow;
-    const isEarly = end.hints?.every(({ code }) => code === 'index-behind');
+    const isEarly = end.hints?.every(({ code }) => code === 'index-behind' || code === 'deleted-period');
     yield {
       records,
       complete: end.complete,

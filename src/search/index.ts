@@ -3,7 +3,7 @@
 export { stateOf } from './host/partition-state.ts';
 export { type OpenSearch, Searches, type SearchesOptions } from './host/searches.ts';
 export { FEW_PARTITIONS, type PartitionTimes, type TimeBounds } from './host/time-bounds.ts';
-export { namespacesInLogql } from './logql/namespaces.ts';
+export { mayMatch as mayMatchNamespace, namespacesInLogql } from './logql/namespaces.ts';
 export { parseLabels, parseLogql } from './logql/parse.ts';
 export { UNITS } from './logql/units.ts';
 export {

@@ -91,7 +91,7 @@ export const queryRange: Answerer = async (call) => {
   const [log, span] = [given.query(), given.span()];
   if (log.kind !== 'log') return await samples(call, log, given.steps(span), false);
   if (given.text('interval') !== undefined) throw invalid('the parameter interval is not supported');
-  const hits = await queries.entries(
+  const hits = await queries.storedEntries(
     { kind: 'entries', log, ...span, limit: given.count('limit', DEFAULT_LIMIT), isCategorized },
     given.choice('direction', ['backward', 'forward']) === 'backward',
   );

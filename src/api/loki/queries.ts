@@ -1,10 +1,18 @@
 // Puts the questions of one request to the search thread, within the limits of a search.
 import { LoggerError } from '../../errors.ts';
-import type { Answers, Hit, LogqlRequest, Period, Positions } from '../../search/index.ts';
+import {
+  type Answers,
+  type Hit,
+  type LogqlRequest,
+  mayMatchNamespace,
+  type Period,
+  type Positions,
+} from '../../search/index.ts';
 import type { ApiContext } from '../context.ts';
 import { throwIfRevoked } from '../reading/readers.ts';
 import { INDEX_BEHIND, reachOf } from '../search/coverage.ts';
 import { DEADLINES } from '../search/deadlines.ts';
+import { deletionHints, deletionsIn } from '../search/deletions.ts';
 import { SearchRun } from '../search/run.ts';
 import type { Scope } from '../search/scope.ts';
 import { withSharedLines } from '../search/shared-lines.ts';
@@ -20,6 +28,8 @@ export const periodOf = ({ startNs, endNs }: Pick<Entries, 'startNs' | 'endNs'> 
   sinceMs: msOf(startNs),
   untilMs: endNs === null ? Number.POSITIVE_INFINITY : msOf(endNs + NANOS_PER_MS - 1n),
 });
+
+const nanosOf = ({ members }: Hit): bigint => BigInt(JSON.parse(members.split('\n')[1] as string)[0]);
 
 /** The JSON of a list of streams. Each has its entries in the order of the hits. */
 export function streamsJsonOf(hits: readonly Pick<Hit, 'members'>[]): string {
@@ -95,6 +105,14 @@ export class LokiQueries {
     if (!this.warnings.includes(INDEX_BEHIND)) this.warnings.push(INDEX_BEHIND);
   }
 
+  async #warnOfDeletions(request: LogqlRequest, sinceMs: number): Promise<void> {
+    const query = request.kind === 'samples' ? request.metric : request.log;
+    const admits = (namespace: string): boolean => mayMatchNamespace(query, namespace);
+    const deletions = await deletionsIn(this.#context.searches, this.#scope, sinceMs, admits, this.#left);
+    throwIfRevoked(this.#left);
+    this.warnings.push(...deletionHints(deletions).map(({ detail }) => detail));
+  }
+
   /** Null if the search gets no place among the long ones, but has a part of an answer to give. */
   async #sliceUnlessRefused(run: SearchRun, hasPart: boolean): Promise<Hit[] | null> {
     try {
@@ -140,7 +158,16 @@ export class LokiQueries {
     const limit = isRefused ? LONG_LIMIT : 'time limit';
     if (!run.isDone) this.warnings.push(`The ${limit} was reached: this list covers only the newest lines.`);
     while (!run.isDone) await this.slice(run, true);
+    await this.#warnOfDeletions(logqlRequest, period.sinceMs);
     return (await run.aggregation()) as Answers[Kind];
+  }
+
+  /** As `entries`, with a warning if they reach into a deleted period. */
+  async storedEntries(logqlRequest: Entries, isBackward: boolean): Promise<Hit[]> {
+    const hits = await this.entries(logqlRequest, isBackward);
+    const last = isBackward && hits.length === logqlRequest.limit ? hits.at(-1) : undefined;
+    await this.#warnOfDeletions(logqlRequest, msOf(last ? nanosOf(last) : logqlRequest.startNs));
+    return hits;
   }
 
   /** The first ones in the order. They may be fewer than the limit, with a warning. */

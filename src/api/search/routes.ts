@@ -3,7 +3,7 @@
 import type { OutgoingHttpHeaders, ServerResponse } from 'node:http';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { EVENTS, jsonOf, NDJSON } from '../../contract/index.ts';
-import type { ContextEnd, SearchEnd } from '../../contract/search.ts';
+import type { ContextEnd, SearchEnd, SearchHint } from '../../contract/search.ts';
 import { LoggerError } from '../../errors.ts';
 import { loopShare } from '../../lib/loop-share.ts';
 import type { Hit } from '../../search/index.ts';
@@ -14,7 +14,9 @@ import { chunkOf, type Position } from '../reading/rows.ts';
 import { indexIn, partitionIn, withTopics } from '../request/topics.ts';
 import { type Coverage, withUnreadRows } from './coverage.ts';
 import { DEADLINES } from './deadlines.ts';
+import { deletionHints, deletionsOf, withDeletedTopics } from './deletions.ts';
 import { committedIn } from './extents.ts';
+import { timeOfRow } from './oldest-lines.ts';
 import { CHANGES, CONTEXT, COUNTS, FIELDS, PATTERNS, SEARCH, STATS, TROUBLE, VALUES } from './operations.ts';
 import { type Begun, claimOf, cursorFor, PausedSearches } from './paused.ts';
 import { mustAwaitReviews, nowOf } from './positions.ts';
@@ -75,9 +77,15 @@ export function searchRoutes(app: FastifyInstance, context: ApiContext): void {
       });
 }
 
-async function begunIn(selected: Scope, wanted: ParsedSearch, { searches }: ApiContext): Promise<Begun> {
+async function begunIn(
+  selected: Scope,
+  wanted: ParsedSearch,
+  { searches }: ApiContext,
+  left: AbortSignal,
+): Promise<Begun> {
   const scope = await withSharedLines(selected, wanted, searches);
-  return { scope, run: await SearchRun.begin(searches, scope, wanted) };
+  const parsed = await withDeletedTopics(searches, scope, wanted, left);
+  return { scope, run: await SearchRun.begin(searches, scope, parsed) };
 }
 
 /** `writeRows` runs once the result is known, before a search that goes on is paused. */
@@ -93,7 +101,7 @@ async function aggregation(
   const { stopMs, abortMs } = DEADLINES.aggregation(wanted.timeoutMs, context.bounds);
   const inTime = within(abortMs, left);
   const claim = await claimOf(reply.request, selected);
-  const begun = (claim && paused.resume(claim)) ?? (await begunIn(selected, wanted, context));
+  const begun = (claim && paused.resume(claim)) ?? (await begunIn(selected, wanted, context, left));
   const { run, scope } = begun;
   using held = new DisposableStack();
   held.use(run);
@@ -111,12 +119,14 @@ async function aggregation(
     claim !== null && !run.isDone && !left.aborted
       ? {}
       : await hintsOf(context.searches, scope, wanted, isEmpty, within(DEADLINES.hints.abortMs, inTime));
+  const isCompared = 'compared' in wanted.output && wanted.output.compared !== null;
+  const deleted = deletionHints(await deletionsOf(context.searches, scope, wanted, inTime), isCompared);
   throwIfRevoked(inTime);
   const rowsMs = Math.max(0, Math.ceil(stopAtMs - performance.now())) + DEADLINES.rankedRows.overtimeMs;
   await writeRows?.(run.aggregatedHits(within(rowsMs, left)), left);
   const { cutAfterRows } = run;
   const coverage = cutAfterRows === undefined ? searched : withUnreadRows(searched, cutAfterRows);
-  const hints = withScopeHints(allHints(run, coverage, found), scope, wanted.query, context.service);
+  const hints = withScopeHints(allHints(run, coverage, found, deleted), scope, wanted.query, context.service);
   // Each response reads its rows again, so only one with more time can get further. Without this limit, the cursors would never end.
   const isLastTry = hasOnlyRows && (stopMs >= abortMs || stopMs <= (begun.rowsTimeoutMs ?? -1));
   const goesOn = !run.isDone || (cutAfterRows !== undefined && !isLastTry);
@@ -129,8 +139,13 @@ async function aggregation(
 }
 
 /** `found` has the hints about the query itself. */
-const allHints = (run: SearchRun, coverage: Coverage, found: Pick<SearchEnd, 'hints'>) => ({
-  hints: [...coverage.hints, ...run.groupHints, ...(found.hints ?? [])],
+const allHints = (
+  run: SearchRun,
+  coverage: Coverage,
+  found: Pick<SearchEnd, 'hints'>,
+  deleted: readonly SearchHint[],
+) => ({
+  hints: [...coverage.hints, ...run.groupHints, ...(found.hints ?? []), ...deleted],
 });
 
 /** Sends status and header fields. Fastify no longer handles the response after this. */
@@ -240,9 +255,26 @@ async function sendRows(
   const found = failure ? {} : await hintsOf(context.searches, scope, wanted, !run.hasHits, inHintsTime);
   const gap = wanted.positions === null ? 'first' : 'repeated';
   const coverage = run.coverage({ gap: scope.gap === null ? 'none' : gap, hasTimedOut: isLate });
-  const hints = withScopeHints(allHints(run, coverage, found), scope, wanted.query, context.service);
+  const deleted = failure ? [] : await deletedRowHints(run, scope, wanted, context, left);
+  const hints = withScopeHints(allHints(run, coverage, found, deleted), scope, wanted.query, context.service);
   const end = endOf(run, coverage, isLate, failure);
   response.end(jsonOf({ end: { ...end, ...(coverage.partial && { partial: true }), ...hints } }));
+}
+
+async function deletedRowHints(
+  run: SearchRun,
+  scope: Scope,
+  wanted: RowsRequest,
+  { searches }: ApiContext,
+  left: AbortSignal,
+): Promise<SearchHint[]> {
+  const { query, output, isBackward, positions } = wanted;
+  // A client that follows new lines has left the start of the period behind.
+  if (output.kind === 'rows' && !isBackward && positions !== null) return [];
+  // A page of the newest rows reaches back only to its last row, if more may follow.
+  const last = isBackward && run.isFull && !run.isComplete ? run.lastMembers : undefined;
+  const sinceMs = last === undefined ? wanted.sinceMs : timeOfRow(last);
+  return deletionHints(await deletionsOf(searches, scope, { query, sinceMs }, left));
 }
 
 const errorOf = (failure: LoggerError | null) =>

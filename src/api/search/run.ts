@@ -62,6 +62,8 @@ export class SearchRun implements Disposable {
   isIndexBehind = false;
   mayHaveSkipped = false;
   hasReadRecent = false;
+  /** The `members` of the last hit that was taken. */
+  lastMembers: string | undefined;
   /** See `aggregatedHits`. */
   cutAfterRows: number | undefined;
 
@@ -255,6 +257,7 @@ export class SearchRun implements Disposable {
         this.#tracker.move(hit.rangeIndex, hit.offset + (isBackward ? 0 : 1));
       if (hit.logMs !== undefined) this.#tracker.reach(hit.logMs, hit.rangeIndex);
       this.#hits += 1;
+      this.lastMembers = hit.members;
       yield hit;
     }
     for (const [at, position] of slice.positions?.entries() ?? [])

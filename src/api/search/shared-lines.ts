@@ -5,6 +5,7 @@ import { LoggerError } from '../../errors.ts';
 import { AHEAD_MS_MAX, type Period } from '../../search/index.ts';
 import type { ServedTopic } from '../../service/index.ts';
 import { DEADLINES } from './deadlines.ts';
+import { timeOfRow } from './oldest-lines.ts';
 import { type Searcher, SearchRun } from './run.ts';
 import type { Scope, SharedTopic } from './scope.ts';
 
@@ -49,8 +50,7 @@ async function newestMsOf(
   );
   const inTime = AbortSignal.timeout(abortMs);
   let newestMs = -1;
-  for (const hits of run.slices(inTime))
-    for await (const { members } of hits) newestMs = (JSON.parse(`{${members}}`) as { time: number }).time;
+  for (const hits of run.slices(inTime)) for await (const { members } of hits) newestMs = timeOfRow(members);
   if (!run.isDone) return Number.POSITIVE_INFINITY;
   newestTimes.set(key, newestMs);
   return newestMs;

@@ -2,11 +2,19 @@
 import { hash } from 'node:crypto';
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import { LRUCache } from 'lru-cache';
-import { atLeast, type SearchTrouble, TROUBLE_PARAMETERS, TROUBLE_UNKNOWN } from '../../contract/trouble.ts';
+import { podPlaceOf } from '../../contract/rbac.ts';
+import {
+  atLeast,
+  type SearchTrouble,
+  TROUBLE_PARAMETERS,
+  TROUBLE_UNKNOWN,
+  type TroubleRow,
+} from '../../contract/trouble.ts';
 import { mapInTurns } from '../../lib/turns.ts';
 import type { ApiContext } from '../context.ts';
 import { throwIfRevoked, within } from '../reading/readers.ts';
 import { DEADLINES } from './deadlines.ts';
+import { type Deletion, deletionHints, deletionsOf } from './deletions.ts';
 import { hintsOf } from './query-hints.ts';
 import { type TroubleRequest, troubleRequestOf } from './request.ts';
 import { SearchRun, unlessAborted } from './run.ts';
@@ -16,6 +24,8 @@ import { withSharedLines } from './shared-lines.ts';
 
 /** An answer with the default limit has up to 500 KB. */
 const SHARED_MAX = 16;
+/** Trouble that shows this soon after the oldest kept line may have begun before it. */
+const EDGE_MS = 60_000;
 
 interface Shared {
   readonly startMs: number;
@@ -44,7 +54,26 @@ async function search(
   using run = await SearchRun.begin(searches, scope, wanted);
   await run.advance(inTime);
   const answer = { ...(await run.aggregation()), ...run.progress } as SearchTrouble;
-  return { ...answer, ...(await hintsOf(searches, scope, wanted, answer.matches === 0, inTime)) };
+  const found = await hintsOf(searches, scope, wanted, answer.matches === 0, inTime);
+  const deletions = await deletionsOf(searches, scope, wanted, inTime);
+  const { sinceMs } = wanted.output.period;
+  const hints = [
+    ...(found.hints ?? []),
+    ...deletionHints(deletions.filter(({ timeMs }) => timeMs > sinceMs)),
+  ];
+  const trouble = answer.trouble.map((row) => afterDeletions(row, deletions, sinceMs));
+  return { ...answer, trouble, ...(hints.length > 0 && { hints }) };
+}
+
+/** Trouble is new only if kept lines show that it was absent at the start of the period. */
+function afterDeletions(row: TroubleRow, deletions: readonly Deletion[], sinceMs: number): TroubleRow {
+  const own = deletions.find(({ topic }) => {
+    const namespace = podPlaceOf(topic.name)?.namespace;
+    return !namespace || namespace === row.namespace;
+  });
+  if (own === undefined) return row;
+  const orEarlier = row.orEarlier || Math.abs(row.since - own.timeMs) < EDGE_MS;
+  return { ...row, orEarlier, new: row.new && !orEarlier && own.timeMs <= sinceMs };
 }
 
 /** The collector may store some namespaces in topics that the patterns do not select. */

@@ -8,7 +8,7 @@ import {
   REMOTE_TOPICS,
   remoteTopicOf,
 } from '../../contract/rbac.ts';
-import type { SearchHint } from '../../contract/search.ts';
+import { deletionIn, type SearchHint } from '../../contract/search.ts';
 import { TOPIC_NAME } from '../../lib/text.ts';
 import { type Behaviour, type CommandContext, deadlineOf, type Given, type Invocation } from '../context.ts';
 import { CliError } from '../failures.ts';
@@ -157,7 +157,7 @@ async function explainUnlisted(context: CommandContext, name: string): Promise<v
   const [query, signal] = [`namespace:="${name.slice(PODS_TOPIC.length + 1)}"`, deadlineOf(context)];
   if (!invocation.json)
     for await (const { hints = [] } of client.search({ query, topics: [ALL_PODS], limit: 1, signal }))
-      for (const { detail } of hints) terminal.note(`hint: ${detail}`);
+      for (const { code, detail } of hints) if (code !== 'deleted-period') terminal.note(`hint: ${detail}`);
   await client.topic(name, { signal }).catch((error: unknown) => {
     if (!(error instanceof ClientError && error.code === 'unknown-topic')) throw error;
   });
@@ -185,6 +185,16 @@ export async function refuseContainer(context: SearchContext, word: string, hint
 export const podsOf = ({ matches: { query }, typed: { text, at } }: SearchContext): string =>
   text === '' ? query || '*' : `${query.slice(0, at)}*${query.slice(at + text.length)}`;
 
+/** The commands that have reported a deleted period, which each page of a search may repeat. */
+const withDeletion = new WeakSet<SearchContext['terminal']>();
+
+export function noteDeletion({ terminal }: SearchContext, hints: readonly SearchHint[] | undefined): void {
+  const deletion = deletionIn(hints);
+  if (deletion === undefined || withDeletion.has(terminal)) return;
+  withDeletion.add(terminal);
+  terminal.note(`hint: ${deletion.detail}`);
+}
+
 /** For a search without a match: gives the likely reasons. Only after a complete one does it say that nothing matches. */
 export async function noteNoMatch(
   context: SearchContext,
@@ -198,22 +208,23 @@ export async function noteNoMatch(
   const topics = names && `the topics ${names}${names.includes('*') ? ' that you may read' : ''}`;
   const namespace =
     invocation.podNamespaces.length === 0 ? '' : `the namespace ${invocation.podNamespaces.join(', ')} of `;
+  const kept = deletionIn(hints) || withDeletion.has(terminal) ? 'the kept lines of ' : '';
   terminal.note(
-    `dlog: nothing matches in ${namespace}${topics ?? invocation.client.topic ?? 'the default topic'}`,
+    `dlog: nothing matches in ${kept}${namespace}${topics ?? invocation.client.topic ?? 'the default topic'}`,
   );
   noteHints(context, hints);
   if (matches.topics === undefined) await hintAtTopic(context, PODS_TOPIC);
 }
 
-export function noteHints(
-  { terminal, matches, typed }: SearchContext,
-  hints: readonly SearchHint[] = [],
-): void {
+export function noteHints(context: SearchContext, hints: readonly SearchHint[] = []): void {
+  const { terminal, matches, typed } = context;
+  noteDeletion(context, hints);
   const [before, after] = [
     matches.query.slice(0, typed.at),
     matches.query.slice(typed.at + typed.text.length),
   ];
   for (const { code, detail, query } of hints) {
+    if (code === 'deleted-period') continue;
     terminal.note(`hint: ${detail}`);
     if (query === undefined) continue;
     const hasFilters = query.startsWith(before) && query.endsWith(after);

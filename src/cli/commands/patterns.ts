@@ -1,7 +1,12 @@
 // dlog patterns: the matches grouped by their message, so that a flood is one row and a new error stands out.
 import { Option } from '@commander-js/extra-typings';
 import { ClientError } from '../../client/index.ts';
-import { SEARCH_PARAMETERS, type SearchChanges, type SearchPatterns } from '../../contract/search.ts';
+import {
+  deletionIn,
+  SEARCH_PARAMETERS,
+  type SearchChanges,
+  type SearchPatterns,
+} from '../../contract/search.ts';
 import { wholeNumber } from '../../lib/option-values.ts';
 import { grouped } from '../../lib/text.ts';
 import { examples, type OptionsOf, type Parent, runs } from '../definition.ts';
@@ -177,10 +182,15 @@ function notesOf(found: Found): string[] {
   const isSampled = 'sampled' in found && found.sampled === true;
   const [{ length }, all] =
     'changes' in found ? [found.changes, found.changeCount] : [found.patterns, found.patternCount];
+  const isKept = deletionIn(found.hints) === undefined;
   const earlier = compared && `${secondOf(compared.since)} to ${secondOf(compared.until)}`;
   return [
-    compared?.matches === 0 && `every pattern is new, since the period before, ${earlier}, has no matches`,
-    length === 0 && complete && `no pattern is new, far more frequent or stopped, compared with ${earlier}`,
+    isKept &&
+      compared?.matches === 0 &&
+      `every pattern is new, since the period before, ${earlier}, has no matches`,
+    length === 0 &&
+      complete &&
+      `no pattern ${isKept ? '' : 'that could be compared '}is new, far more frequent or stopped, compared with ${earlier}`,
     all > length &&
       `these are ${grouped(length)} of ${grouped(all)}${exact ? '' : ' or more'} patterns; --limit prints more`,
     isSampled &&

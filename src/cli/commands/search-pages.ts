@@ -5,7 +5,7 @@ import { gapIn } from '../../contract/search.ts';
 import { Deadline } from '../../lib/deadline.ts';
 import { CliError } from '../failures.ts';
 import { SearchBar } from '../progress.ts';
-import type { SearchContext } from './matching.ts';
+import { noteDeletion, type SearchContext } from './matching.ts';
 
 const REVIEW_PAUSE_MS = 500;
 const TIME_RAN_OUT =
@@ -37,6 +37,7 @@ export class SearchPages {
         isUndecided = gapIn(page.hints)?.code === 'access-unavailable' && this.#patienceMs > 0;
         if (isUndecided) break;
         this.#noteMissing(page);
+        noteDeletion(this.#context, page.hints);
         this.#last = page;
         yield page;
         limit -= page.records.length;

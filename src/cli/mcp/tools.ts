@@ -1,7 +1,7 @@
 // The tools of dlog mcp. Each runs dlog's own commands, so agents and people get the same answer.
 import * as z from 'zod';
 import type { FoundRecord, SearchPage } from '../../client/index.ts';
-import { noteHints, noteNoMatch, quoted, type SearchContext } from '../commands/matching.ts';
+import { noteDeletion, noteHints, noteNoMatch, quoted, type SearchContext } from '../commands/matching.ts';
 import { searchOf } from '../commands/page.ts';
 import { patterns } from '../commands/patterns.ts';
 import { contextByTime } from '../commands/search-context.ts';
@@ -143,6 +143,7 @@ async function printPage(context: SearchContext, { limit, order, cursor }: z.inf
   const wanted = { ...matches, limit, order, cursor, sort: 'time', fields: true, signal } as const;
   for await (const page of client.search(wanted)) {
     pages.push(page);
+    noteDeletion(context, page.hints);
     if (page.partial) terminal.note('incomplete: matches may be missing; see the hints, or narrow --since');
     // The page after an early one may outlast the deadline, which would lose these rows.
     const isEarly = page.records.length > 0 && page.hints?.some(({ code }) => code === 'index-behind');

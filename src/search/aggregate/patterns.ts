@@ -46,6 +46,8 @@ interface Tally {
   cause?: string | undefined;
   /** It was found after others like it were forgotten. Most such patterns have one record, so only a second one becomes an example. */
   mayBeRare?: boolean;
+  /** It has records in a topic that has lost lines of the earlier period, so `before` may be too low. */
+  mayLackBefore?: boolean;
 }
 
 /** A tally while one block is counted. */
@@ -114,7 +116,8 @@ export function exampleOf(
 export function sumOf(tallies: readonly Tally[]): Tally {
   if (tallies.length === 1) return tallies[0] as Tally;
   const sum = newTally();
-  for (const { count, before, cells, example, exampleRank, cause } of tallies) {
+  for (const { count, before, cells, example, exampleRank, cause, mayLackBefore } of tallies) {
+    if (mayLackBefore) sum.mayLackBefore = true;
     sum.count += count;
     sum.before += before;
     for (const [bucket, more] of cells) sum.cells.set(bucket, (sum.cells.get(bucket) ?? 0) + more);
@@ -193,7 +196,8 @@ export class Patterns implements Aggregator {
     return tally;
   }
 
-  #count(tally: Tally, timeMs: number, count: number): void {
+  #count(tally: Tally, timeMs: number, count: number, { topicTag }: Range): void {
+    if (this.#plan.compared?.deletedTags?.has(topicTag)) tally.mayLackBefore = true;
     const period = timeMs < (this.#plan.compared?.untilMs ?? Number.NEGATIVE_INFINITY) ? 'before' : 'count';
     tally[period] += count;
     this.#matches[period] += count;
@@ -207,7 +211,7 @@ export class Patterns implements Aggregator {
   take(entry: Entry, records: Records, recordIndex: number, range: Range): boolean {
     const tally = this.#tallyOf(this.#reader.ofEntry(entry));
     const weight = this.#plan.sample?.weightAt(range, records.offsetAt(recordIndex)) ?? 1;
-    this.#count(tally, entry.timeMs, weight);
+    this.#count(tally, entry.timeMs, weight, range);
     if (entry.timeMs < this.#sinceMs || !needsExample(tally, rankOf(entry.level), tally.count - weight))
       return true;
     this.#setExample(
@@ -271,7 +275,7 @@ export class Patterns implements Aggregator {
         mask[row] = NO;
       }
       for (const own of counted) {
-        this.#count(own.tally, timeMs, own.inRun);
+        this.#count(own.tally, timeMs, own.inRun, range);
         own.inRun = 0;
       }
     }
@@ -336,9 +340,9 @@ export class Patterns implements Aggregator {
       .sort((a, b) => b.count - a.count || compareTexts(a.text, b.text));
   }
 
-  protected changeOf({ text, count, before }: RankedPattern): SearchPattern['change'] {
+  protected changeOf({ text, count, before, mayLackBefore }: RankedPattern): SearchPattern['change'] {
     const { compared, worthOf = () => 0 } = this.#plan;
-    if (compared === null) return undefined;
+    if (compared === null || mayLackBefore) return undefined;
     const beforeMax = before + (worthOf(text) > this.#lost.worth ? 0 : this.#lost.before);
     if (beforeMax === 0) return 'new';
     const expected = beforeMax * compared.lengthRatio;

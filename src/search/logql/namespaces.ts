@@ -9,7 +9,7 @@ function allows({ name, operator, value }: Matcher, namespace: string): boolean 
   return operator === '=' ? value === namespace : (choices?.includes(namespace) ?? true);
 }
 
-function mayMatch(query: LogQuery | Metric, namespace: string): boolean {
+export function mayMatch(query: LogQuery | Metric, namespace: string): boolean {
   if (query.kind === 'log') return query.matchers.every((matcher) => allows(matcher, namespace));
   if (query.kind === 'binary') return mayMatch(query.left, namespace) || mayMatch(query.right, namespace);
   return 'value' in query ? false : mayMatch(query.kind === 'range' ? query.log : query.operand, namespace);

@@ -93,7 +93,11 @@ export interface Timing {
 }
 
 /** The earlier period, which the search covers too. `lengthRatio` is the length of the later one divided by its own. */
-type Compared = Period & { readonly lengthRatio: number };
+type Compared = Period & {
+  readonly lengthRatio: number;
+  /** The `topicTag` of each topic that has lost lines of it. */
+  readonly deletedTags?: ReadonlySet<number>;
+};
 
 export type Output =
   | ({ readonly kind: 'rows'; readonly limit: number } & RowFormat)

@@ -80,6 +80,14 @@ test('a shared answer does not outlive its lines', async (t) => {
   assert.doesNotMatch(JSON.stringify(await ask('maxAge=30s')), /secret/);
 });
 
+test('trouble that shows in the oldest kept lines is not called new', async (t) => {
+  const { url, ask } = await setUp(t);
+  const stateOf = async () => (await ask('')).trouble.map((row) => [row.new, row.orEarlier]);
+  assert.deepEqual(await stateOf(), [[true, false]]);
+  await send(`${url}/api/v1/topics/pods/records?below=1`, { method: 'DELETE' });
+  assert.deepEqual(await stateOf(), [[false, true]]);
+});
+
 test('an answer names the topics to which it is limited', async (t) => {
   const { url } = await setUp(t);
   const checkedIn = async (topic: string) =>
