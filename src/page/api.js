@@ -1,7 +1,7 @@
 // Calls the API of the logger that served this page. Paths are relative, so the page also works below the path of a proxy. A token, if one
 // is needed, is kept in this tab only.
 
-/** @import { ROW } from '../contract/index.ts' */
+/** @import { ROW, TopicInfo } from '../contract/index.ts' */
 /** @typedef {import('../contract/schema.ts').ValueOf<typeof ROW>} Row */
 
 const TOKEN = 'distributed-logger-token';
@@ -54,19 +54,45 @@ function compareClocks(date) {
   if (Math.abs(aheadMs - clockAheadMs) > 1500) clockAheadMs = aheadMs;
 }
 
-/** Rejects with Refused. @param {string} path @param {RequestInit} options */
-export async function call(path, options = {}) {
+/**
+ * Rejects with Refused. `about` has the topics, separated by commas, and the partition that the request names.
+ * @param {string} path @param {RequestInit} options @param {{ topic?: unknown, partition?: unknown }} about
+ */
+export async function call(path, options = {}, about = {}) {
   const headers = new Headers(options.headers);
   const kept = token();
   if (kept !== null) headers.set('authorization', `Bearer ${kept}`);
-  const response = await fetch(path, { cache: 'no-store', ...options, headers });
+  const redirect = about.topic ? 'manual' : 'follow';
+  const response = await fetch(path, { cache: 'no-store', redirect, ...options, headers });
+  // Over plain HTTP, a logger cannot tell that its own page asks, and redirects instead of answering not-leader.
+  if (response.type === 'opaqueredirect')
+    throw (await whatIsMissing(about)) ?? new Refused(503, { detail: 'The request was redirected' });
   compareClocks(response.headers.get('date'));
   if (response.ok) return response;
   const problem = await response.json().catch(() => ({}));
-  // A late answer to an earlier token says nothing about the present one.
-  if (response.status === 401 && kept === token())
+  if (response.status === 401)
     onTokenWanted(kept === null ? 'The API needs a token.' : 'The API rejects this token.');
-  throw new Refused(response.status, problem);
+  const missing = about.topic && problem?.code === 'not-leader' ? await whatIsMissing(about) : null;
+  throw missing ?? new Refused(response.status, problem);
+}
+
+/**
+ * A follower refers a request for a topic or partition that it lacks to the leader, which this page may not contact. So its own list of
+ * topics decides. Null if nothing is missing.
+ * @param {{ topic?: unknown, partition?: unknown }} about
+ */
+async function whatIsMissing({ topic, partition = 0 }) {
+  /** @type {{ topics: TopicInfo[] }} */
+  const { topics } = await getJson('api/v1/topics');
+  for (const name of String(topic).split(',')) {
+    if (name.endsWith('*')) continue;
+    const found = topics.find((one) => one.name === name);
+    if (found === undefined)
+      return new Refused(404, { detail: `there is no topic "${name}" on this logger` });
+    if (Number(partition) >= found.partitions.length)
+      return new Refused(404, { detail: `${name} has no partition ${partition} on this logger` });
+  }
+  return null;
 }
 
 /** The caller names the type, from the contract. @param {string} path */
@@ -90,7 +116,11 @@ export async function readRecord({ topic, partition, offset }) {
   const log = topic === null ? 'api/v1/log' : `api/v1/topics/${topic}/log`;
   const signal = AbortSignal.timeout(RECORD_TIMEOUT_MS);
   const text = await (
-    await call(`${log}?partition=${partition}&offset=${offset}&limit=1&wait=0s`, { signal })
+    await call(
+      `${log}?partition=${partition}&offset=${offset}&limit=1&wait=0s`,
+      { signal },
+      { topic, partition },
+    )
   ).text();
   if (text === '') return null;
   const row = JSON.parse(text.split('\n', 1).join());

@@ -19,7 +19,10 @@ const NAMES_MAX = 1000;
 const VALUES = { limit: 200, timeout: '2s' };
 /** The term before the caret: `name`, or `name:value`. */
 const TERM =
-  /(?<=^|[\s(]|(?:^|[\s(])[-!+])(?<name>[\p{L}_@][\p{L}\p{N}_.@-]*)(?::(?<value>=?"[^"]*|[^\s()"]*))?$/u;
+  /(?<=^|[\s(]|(?:^|[\s(])[-!+])(?<name>[\p{L}_@][\p{L}\p{N}_.@-]*)(?::(?<value>=?"(?:[^"\\]|\\.)*|[^\s()"]*))?$/u;
+/** The rest of a value after the caret, inside of quotes and outside. */
+const QUOTED_REST = /^(?:[^"\\]|\\.)*"/;
+const REST = /^(?:=?"(?:[^"\\]|\\.)*"|[^\s()"]*)/;
 
 const query = byId('log-query', HTMLInputElement);
 const list = byId('log-suggestions');
@@ -90,19 +93,42 @@ export function remember(text) {
   }
 }
 
+export function forgetQueries() {
+  try {
+    localStorage.removeItem(HISTORY);
+  } catch {
+    // A browser whose storage is switched off has no history.
+  }
+}
+
+/** @param {string} text */
+const hasOddQuotes = (text) => text.replace(/\\.|[^"]/g, '').length % 2 === 1;
+
+/** How many characters after the caret belong to the value that ends there. @param {string | undefined} value @param {string} after */
+function restOf(value, after) {
+  if (value === undefined) return 0;
+  const isQuoted = value.includes('"');
+  // If this value is not closed yet, the next quote opens another term.
+  if (isQuoted && !hasOddQuotes(after)) return 0;
+  return (isQuoted ? QUOTED_REST : REST).exec(after)?.[0].length ?? 0;
+}
+
 async function suggest() {
   offer([]);
   const myTurn = turn;
   const before = query.value.slice(0, query.selectionStart ?? undefined);
-  const term = TERM.exec(before);
+  const found = TERM.exec(before);
+  // The words of a phrase are no terms.
+  const term = found !== null && hasOddQuotes(before.slice(0, found.index)) ? null : found;
   const { name = '', value } = term?.groups ?? {};
   const insert = (/** @type {string} */ text) => () => {
-    query.setRangeText(text, term?.index ?? before.length, before.length, 'end');
+    const end = before.length + restOf(value, query.value.slice(before.length));
+    query.setRangeText(text, term?.index ?? before.length, end, 'end');
     if (text.endsWith(':')) suggest();
     else offer([]);
   };
   const completions =
-    value === undefined ? namesLike(name) : await valuesLike(name, value.replace(/^=?"?/, ''));
+    value === undefined ? namesLike(name) : await valuesLike(name, value.replace(/^=?"?|\\(.)/g, '$1'));
   if (myTurn !== turn) return;
   const terms =
     term === null && before !== ''
@@ -158,7 +184,7 @@ function historyLike(part) {
     query.form?.requestSubmit();
   };
   const forget = () => {
-    localStorage.removeItem(HISTORY);
+    forgetQueries();
     offer([]);
   };
   return [

@@ -1,14 +1,18 @@
 // The dialogs: the target of a transfer, and the token.
 
-import { messageOf, token, transferTo, useToken, whenTokenWanted } from './api.js';
+import { messageOf, Refused, token, transferTo, useToken, whenTokenWanted } from './api.js';
+import { forgetQueries } from './completion.js';
 import { byId, element, say } from './dom.js';
 
 /** @import { Status } from '../contract/index.ts' */
 
+/** As in security/tokens.ts. A browser cannot even send most other characters. */
+const NOT_IN_TOKEN = /[^\x21-\x7e]/u;
+
 /** @type {Status['members']} */
 let members = [];
 
-/** @param {(text: string) => void} onBegun */
+/** @param {(begun: { to: string, epoch: number }) => void} onBegun */
 export function makeTransfer(onBegun) {
   const dialog = byId('transfer', HTMLDialogElement);
   byId('transfer-open').addEventListener('click', () => {
@@ -29,11 +33,13 @@ export function makeTransfer(onBegun) {
     const submit = byId('transfer-now', HTMLButtonElement);
     submit.disabled = true;
     try {
-      const { epoch, to } = await transferTo(byId('transfer-to', HTMLSelectElement).value || null);
+      const begun = await transferTo(byId('transfer-to', HTMLSelectElement).value || null);
       dialog.close();
-      onBegun(`${to} will lead in epoch ${epoch}.`);
+      onBegun(begun);
     } catch (error) {
-      say(byId('transfer-error'), `The transfer did not begin: ${messageOf(error)}`);
+      const isRefused = error instanceof Refused && error.code !== null && error.code !== 'outcome-unknown';
+      const outcome = isRefused ? 'The transfer did not begin' : 'It is unknown whether the transfer began';
+      say(byId('transfer-error'), `${outcome}: ${messageOf(error)}`);
     } finally {
       submit.disabled = false;
     }
@@ -64,8 +70,8 @@ function whyNot(leads, alone, leader) {
   return leader === null ? 'There is no leader.' : `To transfer leadership, open the page of ${leader.id}.`;
 }
 
-/** @param {() => void} onToken */
-export function makeToken(onToken) {
+/** Each change of the token loads the page again, so that no part of it keeps what the former token showed. */
+export function makeToken() {
   const dialog = byId('token', HTMLDialogElement);
   const value = byId('token-value', HTMLInputElement);
   /** @param {string} reason */
@@ -73,15 +79,16 @@ export function makeToken(onToken) {
     say(byId('token-reason'), reason);
     value.value = token() ?? '';
     byId('token-forget').hidden = token() === null;
-    dialog.returnValue = '';
     if (!dialog.open) dialog.showModal();
   };
   /** @param {string} text */
   const use = (text) => {
     useToken(text);
-    dialog.close('used');
-    onToken();
+    location.reload();
   };
+  // The Back button may restore a page that an earlier token has filled.
+  const loadedWith = token();
+  addEventListener('pageshow', () => token() === loadedWith || location.reload());
   let wasDismissed = false;
   whenTokenWanted((reason) => {
     // Opens only once by itself: a user who closes it without a token can open it with the button.
@@ -90,11 +97,22 @@ export function makeToken(onToken) {
   byId('token-open').addEventListener('click', () => open(''));
   byId('token-cancel').addEventListener('click', () => dialog.close());
   dialog.addEventListener('close', () => {
-    wasDismissed = dialog.returnValue !== 'used';
+    wasDismissed = true;
   });
-  byId('token-forget').addEventListener('click', () => use(''));
+  byId('token-forget').addEventListener('click', () => {
+    // The address and the earlier queries name topics and values too.
+    forgetQueries();
+    history.replaceState(null, '', location.pathname);
+    use('');
+  });
   byId('token-form').addEventListener('submit', (event) => {
     event.preventDefault();
-    use(value.value.trim());
+    const text = value.value.trim();
+    const wrong = NOT_IN_TOKEN.exec(text);
+    if (wrong === null) return use(text);
+    say(
+      byId('token-reason'),
+      `Character ${wrong.index + 1} (${wrong[0]}) cannot be part of a token. Paste the token without quotes or spaces.`,
+    );
   });
 }

@@ -1,12 +1,15 @@
-// Who led when, and why that changed: a banner for a minute after each change, and the table of the last epochs.
+// Who led when, and why that changed: a banner for a minute after each change, the outcome of a transfer, and the table of the
+// last epochs.
 
 import { loggerNow } from './api.js';
 import { byId, element, fill, say } from './dom.js';
 import { count, milliseconds, moment, shortMoment, zone } from './format.js';
 
-/** @import { LeadershipEpoch } from '../contract/index.ts' */
+/** @import { LeadershipEpoch, Status } from '../contract/index.ts' */
 
 const BANNER_MS = 60_000;
+/** A leader gives a transfer up after about 3 s, and its status does not say so. */
+const TRANSFER_MS = 8000;
 /** Other codes explain themselves. @type {Readonly<Record<string, string>>} */
 const REASONS = {
   start: 'after a start',
@@ -14,6 +17,38 @@ const REASONS = {
   silent: 'no heartbeats',
   unfit: 'unfit leader',
 };
+
+/** The transfer that this page has begun, until it succeeds. @type {{ to: string, epoch: number, atMs: number } | null} */
+let transfer = null;
+
+/** @param {{ to: string, epoch: number }} begun */
+export function watchTransfer(begun) {
+  transfer = { ...begun, atMs: Date.now() };
+  sayTransfer(`Transferring leadership to ${begun.to}…`, 'quiet');
+}
+
+/** The API only answers that a transfer has begun, so the status tells how it ends. A success has the banner. @param {Status} status */
+export function showTransfer({ leader, epoch }) {
+  if (transfer === null) return;
+  const { to, atMs } = transfer;
+  const agoMs = Date.now() - atMs;
+  const isDecided = leader !== null && epoch >= transfer.epoch;
+  if ((isDecided && leader.id === to) || agoMs > TRANSFER_MS + BANNER_MS) {
+    transfer = null;
+    byId('transfer-state').hidden = true;
+  } else if (isDecided || agoMs > TRANSFER_MS) {
+    const now = leader === null ? 'there is no leader' : `${leader.id} leads in epoch ${epoch}`;
+    sayTransfer(`The transfer to ${to} did not complete: ${now}.`, 'bad');
+  }
+}
+
+/** @param {string} text @param {'quiet' | 'bad'} kind */
+function sayTransfer(text, kind) {
+  const node = byId('transfer-state');
+  node.hidden = false;
+  node.className = `notice ${kind}`;
+  say(node, text);
+}
 
 /** @param {LeadershipEpoch} epoch */
 function reasonOf({ reason, fault }) {

@@ -34,13 +34,13 @@ const BESIDE_ROWS = ['higher-level', 'longer-word', 'audit-topic', 'ignored-grou
 const PRESENTATION = ['columns', 'show', 'stat', 'field', 'share', 'by', 'zone'];
 const LIVE_TEXTS = {
   live: 'Live',
-  skipping: 'Live, skipping records to keep up',
+  skipping: 'Skipping records to keep up',
   held: 'Paused while you read',
   away: 'Not connected; trying again',
 };
 
 const further = byId('log-further', HTMLButtonElement);
-const resume = byId('log-resume');
+const pace = byId('log-pace');
 /** @type {readonly TopicInfo[]} */
 let topics = [];
 let searching = new AbortController();
@@ -121,8 +121,7 @@ export function logsSee(present) {
   if (isFirst || (ids() !== formerIds && !keepsRows)) searchAgain();
 }
 
-/** Also called after a token was entered. */
-export async function searchAgain() {
+async function searchAgain() {
   searching.abort();
   endSummaries();
   showEnded('Searching');
@@ -142,7 +141,7 @@ export async function searchAgain() {
   offerTopics(topics, chosenTopics(), named().topic);
   completeIn(named());
   further.hidden = true;
-  resume.hidden = true;
+  pace.hidden = true;
   showEmpty(null);
   say(byId('download-note'), '');
   search = isRanked(currentView()) ? new RankedSearch(named(), limit) : new RowSearch(named(), limit);
@@ -216,8 +215,13 @@ async function follow({ follow: cursor }) {
     cursor,
     signal,
     onState(now, problem) {
-      state(LIVE_TEXTS[now] + (problem ? `: ${problem}` : ''), now === 'live' && !problem ? 'good' : 'warn');
-      resume.hidden = now !== 'held';
+      // A logger that refuses has answered.
+      const lost = problem ? `${problem}; trying again` : LIVE_TEXTS.away;
+      const live = LIVE_TEXTS.live + (problem ? `: ${problem}` : '');
+      state(now === 'away' ? lost : live, now === 'live' && !problem ? 'good' : 'warn');
+      pace.hidden = now !== 'held' && now !== 'skipping';
+      say(byId('log-pace-text'), pace.hidden ? '' : LIVE_TEXTS[now]);
+      byId('log-resume').hidden = now !== 'held';
       if (wasEmpty && rowCount() > 0) {
         wasEmpty = false;
         showEmpty(null);

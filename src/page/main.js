@@ -1,17 +1,16 @@
 // Polls this logger and updates the parts of the page. It never gives up: while the logger does not answer, the last known values stay,
 // marked as old.
 
-import { getJson, Refused } from './api.js';
+import { getJson, Refused, token } from './api.js';
 import { makeCharts, showStats } from './charts.js';
-import { showContext } from './context.js';
 import { makeToken, makeTransfer, transferSees } from './dialogs.js';
 import { byId, element, fill, sleep } from './dom.js';
 import { clock } from './format.js';
-import { GROUPS_MAX, showGroups } from './groups.js';
-import { showChange, showHistory } from './leadership.js';
-import { logsSee, makeLogs, searchAgain } from './logs.js';
+import { GROUPS_MAX, showGroups, showGroupsUnknown } from './groups.js';
+import { showChange, showHistory, showTransfer, watchTransfer } from './leadership.js';
+import { logsSee, makeLogs } from './logs.js';
 import { showOld, showStatus } from './members.js';
-import { makeRecord, showRecord } from './record.js';
+import { makeRecord } from './record.js';
 import { showTopics } from './topics.js';
 import { TOPICS_SHOWN_MAX } from './view.js';
 import { makeViews } from './views.js';
@@ -24,13 +23,11 @@ const STATS_MS = 2000;
 const TOPICS_MS = 2000;
 const GROUPS_MS = 2000;
 const HISTORY_MS = 15_000;
-const ANNOUNCED_MS = 5000;
 
 /** @type {Stats['samples']} */
 let samples = [];
 /** @type {Status | null} */
 let status = null;
-let announced = { text: '', untilMs: 0 };
 let historyEpoch = -1;
 let changedLately = false;
 let historyAtMs = Number.NEGATIVE_INFINITY;
@@ -41,17 +38,8 @@ makeViews();
 makeCharts();
 makeLogs();
 makeRecord();
-makeTransfer((text) => {
-  announced = { text, untilMs: Date.now() + ANNOUNCED_MS };
-  notice(text, 'leads');
-});
-makeToken(() => {
-  askStatus();
-  askTopics();
-  searchAgain();
-  showRecord();
-  showContext();
-});
+makeTransfer(watchTransfer);
+makeToken();
 every(STATUS_MS, askStatus);
 every(STATS_MS, askStats);
 every(TOPICS_MS, askTopics);
@@ -74,39 +62,41 @@ async function askStatus() {
     status = /** @type {Status} */ (await getJson('api/v1/status'));
   } catch (error) {
     notice(away(error), 'bad');
-    markOld(true);
+    markOld(error);
     return;
   }
   lastAnswerMs = Date.now();
-  markOld(false);
+  document.body.classList.remove('old');
   showStatus(status);
   transferSees(status);
+  showTransfer(status);
   tell(status);
   showWarnings(status);
   await askHistory(status);
 }
 
-/** The values shown are old, so none of them may look healthy. @param {boolean} isOld */
-function markOld(isOld) {
-  document.body.classList.toggle('old', isOld);
-  if (!isOld) return;
+/** The values shown are old, so none of them may look healthy. @param {unknown} error */
+function markOld(error) {
+  document.body.classList.add('old');
   byId('change').hidden = true;
+  byId('transfer-state').hidden = true;
   byId('transfer-open', HTMLButtonElement).disabled = true;
-  if (status !== null) showOld(status);
+  // A proxy answers with a 5xx for a logger that is away.
+  const isRefused = error instanceof Refused && (error.status < 500 || error.code === 'access-unavailable');
+  if (status !== null) showOld(status, isRefused);
 }
 
 /** @param {unknown} error */
 function away(error) {
-  if (error instanceof Refused && error.status === 401) return 'The API needs a token: press Token.';
-  if (error instanceof Refused) return `This logger refuses to show its status: ${error.message}`;
   const since = lastAnswerMs === null ? '' : ` The values below are from ${clock(lastAnswerMs)}.`;
-  return `This logger does not answer.${since} The page keeps trying.`;
+  if (!(error instanceof Refused)) return `This logger does not answer.${since} The page keeps trying.`;
+  if (error.status !== 401) return `This logger refuses to show its status: ${error.message}.${since}`;
+  return `The API ${token() === null ? 'needs a' : 'rejects this'} token: press Token.${since}`;
 }
 
 /** One sentence about the most important problem. @param {Status} status */
 function tell({ leader, members, consul, label, id, role, epoch, obstacle, damage }) {
   const gone = members.filter(({ connected }) => !connected).map((member) => member.id);
-  if (announced.untilMs > Date.now() && leader !== null) return notice(announced.text, 'leads');
   if (leader === null)
     return notice(
       'There is no leader: nothing can be appended until one is elected. Reads continue.',
@@ -137,7 +127,7 @@ function tell({ leader, members, consul, label, id, role, epoch, obstacle, damag
   notice(`${where} in epoch ${epoch}.`, 'good');
 }
 
-/** @param {string} text @param {'good' | 'leads' | 'warn' | 'bad'} kind */
+/** @param {string} text @param {'good' | 'warn' | 'bad'} kind */
 function notice(text, kind, more = '') {
   const node = byId('notice');
   node.className = `notice ${kind}`;
@@ -173,10 +163,13 @@ async function askTopics() {
 }
 
 async function askGroups() {
-  // The status shows that the logger does not answer, or that there is no leader.
-  /** @type {{ groups: GroupInfo[], total?: number } | null} */
-  const answer = await getJson(`api/v1/groups?limit=${GROUPS_MAX}&forward=true`).catch(() => null);
-  if (answer !== null) showGroups(answer.groups, answer.total);
+  try {
+    /** @type {{ groups: GroupInfo[], total?: number }} */
+    const { groups, total } = await getJson(`api/v1/groups?limit=${GROUPS_MAX}&forward=true`);
+    showGroups(groups, total);
+  } catch (error) {
+    showGroupsUnknown(error);
+  }
 }
 
 /** @param {Status} status */

@@ -47,17 +47,21 @@ function showLeader({ leader, epoch, members }) {
 const sorted = (members) =>
   members.toSorted((one, other) => one.id.localeCompare(other.id, 'en', { numeric: true }));
 
-/** This logger does not answer: its role is unknown, and the other loggers' pages may know more. @param {Status} status */
-export function showOld({ id, cluster, members }) {
-  document.title = `${id}: away · ${cluster}`;
+/**
+ * This logger's role is unknown. If it does not answer at all, the other loggers' pages may know more.
+ * @param {Status} status @param {boolean} isRefused
+ */
+export function showOld({ id, cluster, members }, isRefused) {
+  const state = isRefused ? 'no access' : 'away';
+  document.title = `${id}: ${state} · ${cluster}`;
   const badge = byId('role');
   badge.className = 'badge bad';
-  say(badge, '⚠ away');
+  say(badge, `⚠ ${state}`);
   const links = sorted(members)
     .filter((member) => member.id !== id && member.api !== null)
     .map((member) => pageOf(member));
   const others = byId('others');
-  others.hidden = links.length === 0;
+  others.hidden = isRefused || links.length === 0;
   fill(others, [element('span', {}, 'Open the page of another logger:'), ...links]);
 }
 

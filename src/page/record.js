@@ -32,7 +32,7 @@ export function makeRecord() {
 const recordInAddress = () => (location.hash.endsWith('&context') ? null : placeIn(location.hash));
 
 /** Shows the record that the page's address names. Also called after a token was entered. */
-export async function showRecord() {
+async function showRecord() {
   const dialog = byId('record', HTMLDialogElement);
   const wanted = recordInAddress();
   if (wanted === null) return dialog.close();

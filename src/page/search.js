@@ -39,7 +39,7 @@ function get(route, parameters, options) {
   const given = new URLSearchParams();
   for (const [name, values] of Object.entries(parameters))
     for (const value of [values ?? []].flat()) given.append(name, String(value));
-  return call(`api/v1/${route}?${given}`, options);
+  return call(`api/v1/${route}?${given}`, options, parameters);
 }
 
 /** @param {AbortSignal} signal */

@@ -5,6 +5,8 @@ import { searchOf, TOPICS_SHOWN_MAX, viewIn } from './view.js';
 
 /** @import { TopicInfo } from '../contract/index.ts' */
 
+const PARTITIONS_MAX = 4;
+
 /** @param {readonly TopicInfo[]} topics */
 export function showTopics(topics) {
   // The topics of a budget may be thousands. They come last, the largest first.
@@ -31,10 +33,11 @@ function usageCells(usage) {
 /** @param {TopicInfo} topic */
 function topicRow({ name, partitions, settings, usage }) {
   const kept = partitions.reduce((sum, { first, commit }) => sum + commit - first, 0);
-  const offsets = partitions.map(({ partition, first, commit }) => {
+  const offsets = partitions.slice(0, PARTITIONS_MAX).map(({ partition, first, commit }) => {
     const range = first === commit ? `empty at ${count(commit)}` : `${count(first)}–${count(commit - 1)}`;
     return partitions.length === 1 ? range : `${partition}: ${range}`;
   });
+  if (offsets.length < partitions.length) offsets.push(`${count(partitions.length - offsets.length)} more`);
   const set = Object.entries(settings).map(([setting, value]) => `${setting}=${value}`);
   return element(
     'tr',

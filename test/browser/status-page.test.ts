@@ -8,7 +8,7 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import type { Browser, Route } from 'playwright-core';
+import type { Browser } from 'playwright-core';
 import { Producer } from '../../src/client/index.ts';
 import { sharedConsul } from '../support/consul.ts';
 import { damageFirstSegment } from '../support/damaged-log.ts';
@@ -275,19 +275,15 @@ describe('the status page', () => {
     });
     const enter = async (text: string): Promise<void> => {
       await page.getByLabel('Token', { exact: true }).fill(text);
-      await page.keyboard.press('Enter');
+      await Promise.all([page.waitForEvent('load'), page.keyboard.press('Enter')]);
     };
     await page.getByText('The API needs a token.').first().waitFor();
     assert.equal(await page.locator('#members tbody tr').count(), 0, 'nothing is told without one');
     await assertAccessible(page);
     await enter('no-token-of-anybody');
     await page.getByText('The API rejects this token.').waitFor();
-    const early = await new Promise<Route>(
-      (resolve) => void page.route('**/api/v1/stats*', resolve, { times: 1 }),
-    );
     await enter(READER);
     await page.locator('#notice.good').waitFor();
-    await early.fulfill({ status: 401, json: {} });
     await page.locator('#log .row', { hasText: 'before the token' }).waitFor();
     await producer.send('after the token');
     await page.locator('#log .row', { hasText: 'after the token' }).waitFor();
@@ -299,7 +295,7 @@ describe('the status page', () => {
     await other.page.context().close();
 
     await page.getByRole('button', { name: 'Token' }).click();
-    await page.getByRole('button', { name: 'Forget it' }).click();
+    await Promise.all([page.waitForEvent('load'), page.getByRole('button', { name: 'Forget it' }).click()]);
     await page.getByText('The API needs a token.').first().waitFor();
     assert.equal(await page.evaluate('sessionStorage.length'), 0);
     assert.deepEqual(errors, []);
