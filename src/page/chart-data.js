@@ -31,7 +31,7 @@ export async function loadChart(view, loading) {
   if (!hasStrays && !lacksLevels) return showPlot(plot, isRenewed);
   // The next requests may take long, and the chart is right without them.
   if (!isRenewed) showPlot(plot);
-  if (hasStrays) plot = await withoutStrays(plot, view, { ...loading, isRenewed: true });
+  if (hasStrays) plot = await withoutStrays(plot, view, { ...loading, isRenewed: true, onHints: () => {} });
   if (lacksLevels) {
     if (hasStrays && !isRenewed && !signal.aborted) showPlot(plot, true);
     const withoutLevel = { ...within(view, plot.period), q: withTerm(view.q, 'NOT level:*') };

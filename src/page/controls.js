@@ -1,17 +1,16 @@
 // The controls around the matches: topics, query and time, what is wrong with a query, the tabs, and the way to a record by its offset.
 
-import { inOrder } from '../display/line.js';
 import { ALL_CLUSTERS, hasRemoteTopics } from './clusters.js';
 import { remember } from './completion.js';
 import { byId, element, fill, onClick, onSubmit, say } from './dom.js';
 import { groupNamesIn, withPicksLast } from './filters.js';
 import { useUtc } from './format.js';
+import { clearHints } from './hints.js';
 import { currentView, go, viewButton } from './navigation.js';
 import { makePeriod, showPeriod, showTimes } from './period.js';
 import { ALL_PODS, addressOf, hasNamespaceTopics, TABS, TOPICS_SHOWN_MAX } from './view.js';
 
 /** @import { TopicInfo } from '../contract/index.ts' */
-/** @import { SearchHint } from '../contract/search.ts' */
 /** @import { View } from './view.js' */
 
 const NAMED_MAX = 512;
@@ -124,7 +123,7 @@ export function showControls({ q, live }) {
   byId('log-live').ariaPressed = String(live);
   showPeriod();
   byId('log-mistake').hidden = true;
-  showHints([]);
+  clearHints();
 }
 
 /** The zone and the tab. Must be called before other parts show times. @param {View} view */
@@ -138,16 +137,6 @@ export function showLayout({ show }) {
   byId('statistics-scroll').hidden = show !== 'statistics';
   byId('log-wrap').hidden = show !== 'lines';
   byId('download-text').hidden = show !== 'lines';
-}
-
-/** Why a query may have found nothing. @param {readonly SearchHint[]} hints */
-export function showHints(hints) {
-  const hintOf = (/** @type {SearchHint} */ { detail, query: q }) => {
-    const text = inOrder(`Try ${q}`);
-    const fix = q === undefined ? '' : viewButton(text, text, '', () => ({ q }));
-    return element('p', {}, element('bdi', {}, inOrder(detail)), fix);
-  };
-  fill(byId('log-hints'), hints.map(hintOf));
 }
 
 /** Marks where a query is wrong. @param {string} q @param {number} position @param {string} reason */

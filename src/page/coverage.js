@@ -6,6 +6,18 @@ import { moment } from './format.js';
 /** @param {SearchHint} hint */
 export const isAboutCoverage = ({ code }) => code === 'index-behind' || code === 'time-limit';
 
+/** These qualify a complete answer, so every view shows them, also beside matches. @param {SearchHint} hint */
+export const isCaveat = ({ code }) => ['deleted-period', 'unknown-field', 'not-compared'].includes(code);
+
+/** The time before which lines of the period may have been deleted. @param {readonly SearchHint[]} hints */
+export const deletedBefore = (hints = []) => hints.find(({ code }) => code === 'deleted-period')?.time;
+
+/** What a complete answer without matches means. @param {readonly SearchHint[]} [hints] */
+export const noMatchText = (hints) =>
+  deletedBefore(hints) === undefined
+    ? 'No record matches.'
+    : 'Lines of this period may have been deleted. None of the remaining records matches.';
+
 /** Empty if there is no such hint. @param {readonly SearchHint[]} hints */
 export const coverageOf = (hints = []) =>
   hints

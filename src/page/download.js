@@ -7,6 +7,7 @@ import { byId, element, onClick, say } from './dom.js';
 import { count } from './format.js';
 import { patternsTable } from './patterns.js';
 import { findRanked, findRows, lineOf } from './search.js';
+import { listedUntilMs, shownPeriod } from './shown-period.js';
 import { statisticsTable } from './statistics.js';
 import { isRanked } from './view.js';
 
@@ -20,6 +21,7 @@ const LINES_MAX = 10_000;
 const RANKED_MAX = 1000;
 const CHARACTERS_MAX = 50_000_000;
 const TIMEOUT_MS = 120_000;
+const POD_COLUMNS = ['namespace', 'pod'];
 const TYPES = { text: 'text/plain', ndjson: 'application/x-ndjson', csv: 'text/csv' };
 
 let isRunning = false;
@@ -52,13 +54,17 @@ async function saveLines(view, format) {
   /** @type {string[]} */
   const lines = [];
   let characters = 0;
+  const storedUntilMs = listedUntilMs();
   const onRow = (/** @type {SearchRow} */ row) => {
-    if (characters >= CHARACTERS_MAX) return;
+    if (characters >= CHARACTERS_MAX || row.timestamp > storedUntilMs) return;
     const line = formatted(row, format, view.columns);
     lines.push(line);
     characters += line.length;
   };
-  const isWhole = await (isRanked(view) ? findRankedLines : findLines)(view, onRow);
+  // A list from the oldest on may end with lines that are dated ahead, and not yet on the screen.
+  const isOpen = view.order === 'oldest' && view.until === '';
+  const shown = { ...view, ...shownPeriod(view), ...(isOpen && { until: '' }) };
+  const isWhole = await (isRanked(view) ? findRankedLines : findLines)(shown, onRow);
   // A log file reads downwards, and so does a stack trace of many records.
   if (format === 'text' && view.order === 'newest') lines.reverse();
   const names = [
@@ -71,6 +77,7 @@ async function saveLines(view, format) {
     'partition',
     'offset',
     'line',
+    ...podColumnsBeside(view.columns),
   ];
   save('logs', format, format === 'csv' ? [CSV_START, csvLine(names), ...lines] : lines);
   const saved = `Saved ${count(lines.length)} ${lines.length === 1 ? 'line' : 'lines'}`;
@@ -119,26 +126,27 @@ function formatted(row, format, columns) {
   return `${JSON.stringify(plain)}\n`;
 }
 
+/** @param {readonly string[]} columns */
+const podColumnsBeside = (columns) => POD_COLUMNS.filter((name) => !columns.includes(name));
+
 /** @param {SearchRow} row @param {readonly string[]} columns */
-function cellsOf(
-  { time, level, service, message, topic, partition, offset, value, base64, fields, source },
-  columns,
-) {
-  const values = columns.map((name) =>
-    fieldsNamed({ fields, source }, name)
+function cellsOf(row, columns) {
+  const { time, level, service, message, topic, partition, offset } = row;
+  const cellOf = (/** @type {string} */ name) =>
+    fieldsNamed(row, name)
       .map((field) => field.value)
-      .join(', '),
-  );
+      .join(', ');
   return [
     new Date(time).toISOString(),
     level,
     service,
-    ...values,
+    ...columns.map(cellOf),
     message,
     topic,
     partition,
     offset,
-    value ?? base64,
+    lineOf(row),
+    ...podColumnsBeside(columns).map(cellOf),
   ];
 }
 

@@ -1,6 +1,6 @@
 // Adds terms to a query and finds them again. Every click that narrows the search edits the query, so the query alone says what is shown.
 
-/** @typedef {{ name: string, value: string, isExcluded: boolean }} Filter */
+/** @typedef {{ name: string, value: string, isExcluded: boolean, isCased?: boolean }} Filter `isCased` tells `Bob` from `bob`. */
 
 const QUOTED = /"(?:[^"\\]|\\.)*"/gs;
 /** Several values of one field, as `withPicks` writes them. */
@@ -10,6 +10,18 @@ const PICKS = new RegExp(String.raw`\((\w+):=${QUOTED.source}(?: OR \1:=${QUOTED
 export const escaped = (name) => name.replace(/[^\p{L}\p{N}_.@]|^\d/gu, '\\$&');
 /** @param {string} text */
 export const quoted = (text) => `"${text.replace(/["\\]/g, '\\$&')}"`;
+
+/** An expression for exactly this value. It is the only kind of term that is case-sensitive. @param {string} value */
+function expressionOf(value) {
+  const literal = value
+    .replace(/[\\/^$.*+?()[\]{}|]/g, '\\$&')
+    .replace(/[\s"']/g, (one) => `\\x{${one.charCodeAt(0).toString(16)}}`);
+  return `/^${literal}$/`;
+}
+
+/** Whether one of `values` differs from `value` only in case. @param {string} value @param {readonly (string | null | undefined)[]} values */
+export const hasTwin = (value, values) =>
+  values.some((other) => other !== value && other?.toLowerCase() === value.toLowerCase());
 
 /** Whether the query may have an OR outside of parentheses. @param {string} query */
 function hasAlternatives(query) {
@@ -31,8 +43,11 @@ export function withTerm(query, term) {
 }
 
 /** Narrows a query to the records that have a field's value, or to the others. @param {string} query @param {Filter} filter */
-export const withFilter = (query, { name, value, isExcluded }) =>
-  withTerm(query, `${isExcluded ? 'NOT ' : ''}${escaped(name)}:=${quoted(value)}`);
+export const withFilter = (query, { name, value, isExcluded, isCased }) =>
+  withTerm(
+    query,
+    `${isExcluded ? 'NOT ' : ''}${escaped(name)}:${isCased ? expressionOf(value) : `=${quoted(value)}`}`,
+  );
 
 /** Narrows a query to the records that have one of these values. @param {string} query @param {string} name @param {readonly string[]} values */
 export function withPicks(query, name, values) {

@@ -3,6 +3,7 @@
 
 import { inOrder } from '../display/line.js';
 import { byId, element, fill, onClick, say, svgElement } from './dom.js';
+import { hasTwin } from './filters.js';
 import { count, moment, span, tick, zone } from './format.js';
 import { filterButton, go, isFilterable, viewButton } from './navigation.js';
 import { roundUp } from './series.js';
@@ -95,7 +96,7 @@ function select(index, isExtended = false) {
 }
 
 /** @param {Plot} plot @param {number} first @param {number} last */
-function readingOf({ series, isStacked, format }, first, last) {
+function readingOf({ series, isStacked, format, deletedTime = 0 }, first, last) {
   const times = timesOf(first, last);
   if (times === null) return '';
   const when = `${times.map(moment).join(' – ')} ${zone(times[0])}`;
@@ -109,6 +110,7 @@ function readingOf({ series, isStacked, format }, first, last) {
       : `${inOrder(name)} ${isEstimate ? '~' : ''}${format(sum)}`;
   });
   const events = marksIn(first, last).map(({ kind, workload = 'a pod' }) => `; ${kind} of ${workload}`);
+  if (times[0] < deletedTime) parts.push('lines may have been deleted');
   return `${when}: ${parts.join(', ') || 'none'}${inOrder(events.join(''))}`;
 }
 
@@ -145,7 +147,8 @@ export function showPlot(plot, isRenewed = false) {
       piece.style.height = `${share(values[at])}%`;
       return piece;
     });
-  const classAt = (/** @type {number} */ time) => (time < (plot?.reachedTime ?? 0) ? 'uncounted' : '');
+  const classAt = (/** @type {number} */ time) =>
+    time < (plot?.deletedTime ?? 0) ? 'deleted' : time < (plot?.reachedTime ?? 0) ? 'uncounted' : '';
   bars.replaceChildren(
     ...times.map((time, at) =>
       element('div', { className: classAt(time) }, ...(isStacked ? stackAt(at) : [])),
@@ -164,7 +167,9 @@ export function showPlot(plot, isRenewed = false) {
   );
   fill(
     byId('levels'),
-    plot === null ? [] : [totalOf(plot), ...series.map((one) => keyOf(one, plot)), ...straysOf(plot)],
+    plot === null
+      ? []
+      : [totalOf(plot), ...series.map((one) => keyOf(one, plot)), ...deletionOf(plot), ...straysOf(plot)],
   );
   const step =
     plot === null || times.length === 0
@@ -209,6 +214,13 @@ function totalOf({ matches, complete, coverage }) {
     : element('b', { className: 'warn' }, `At least ${text}: ${coverage || 'not all records were counted'}`);
 }
 
+/** The key to the shaded bars. @param {Plot} plot */
+function deletionOf({ times, deletedTime = 0 }) {
+  if (!times.some((time) => time < deletedTime)) return [];
+  const text = `Lines before ${moment(deletedTime)} may have been deleted`;
+  return [element('span', { id: 'deletion' }, element('i', { className: 'deleted' }), text)];
+}
+
 /** Buttons that show the lines before and after the chart's period. @param {Plot} plot */
 function straysOf({ period }) {
   if (period === undefined) return [];
@@ -229,10 +241,11 @@ function straysOf({ period }) {
 }
 
 /** @param {Series} series @param {Plot} plot */
-function keyOf({ name, colour, filter, total, isEstimate }, { format }) {
+function keyOf({ name, colour, filter, total, isEstimate }, { format, series }) {
+  const values = series.map((one) => one.filter?.value);
   const label =
     filter !== null && isFilterable(filter.name, filter.value)
-      ? filterButton(filter, name, 'name')
+      ? filterButton({ ...filter, isCased: hasTwin(filter.value, values) }, name, 'name')
       : inOrder(name);
   return element(
     'span',

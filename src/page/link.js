@@ -1,25 +1,19 @@
 // Links for other people. A link has a fixed period, so it shows the same lines tomorrow, and it has no secret.
-import { loggerNow } from './api.js';
 import { say } from './dom.js';
 import { currentView } from './navigation.js';
-import { fixedPeriod, searchOf } from './view.js';
+import { shownPeriod } from './shown-period.js';
+import { searchOf } from './view.js';
 
 /** `dlog page` serves the page below a random path, which gives its user's rights. */
 const SECRET_PATH = /^\/[\da-f]{32}\/$/;
-/** `loggerNow` may be this far behind, and the link must include the newest row. */
-const CLOCK_ERROR_MS = 2000;
-
-/** When the present search began. Its period ends there, unless it is live. */
-export const lastSearch = { atMs: loggerNow() };
 
 /** @param {string} hash Names a record, or is empty. @param {Element} note Shows the outcome. */
 export function copyLink(hash, note) {
   const view = currentView();
-  const period = fixedPeriod(view, (view.live ? loggerNow() : lastSearch.atMs) + CLOCK_ERROR_MS);
   const isLocal = SECRET_PATH.test(location.pathname);
   const base = isLocal ? 'http://localhost/' : location.origin + location.pathname;
   const done = isLocal ? "Link copied. Others run dlog page --kube 'LINK'." : 'Link copied.';
-  copy(base + searchOf({ ...view, ...period }) + hash, note, done);
+  copy(base + searchOf({ ...view, ...shownPeriod(view) }) + hash, note, done);
 }
 
 /**

@@ -1,10 +1,14 @@
 // Adds new matches to the list. It draws twice a second at most, and skips to the newest records if they arrive faster than
 // anybody can read, so neither this tab nor the logger is busy with it.
 
-import { Refused } from './api.js';
-import { sleep } from './dom.js';
+import { loggerNow, Refused } from './api.js';
+import { byId, say, sleep } from './dom.js';
+import { count } from './format.js';
+import { go } from './navigation.js';
 import { addLive, isHeld, newestOf, showRows } from './rows.js';
 import { findRows, followRows, slim } from './search.js';
+import { onScreen } from './shown-period.js';
+import { between } from './view.js';
 
 /** @import { Row } from './search.js' */
 /** @typedef {'live' | 'skipping' | 'held' | 'away'} LiveState */
@@ -14,6 +18,14 @@ const DRAW_MS = 500;
 const RETRY_MS = 1000;
 /** Rows between two drawings from which on the stream is given up for a new search. */
 const FLOOD_ROWS = 500;
+
+/** Tells of the new lines that the list has no place for, and leads to them. @param {{ lines: number, fromMs: number, toMs: number }} late */
+function showLate({ lines, fromMs, toMs }) {
+  const button = byId('log-late');
+  button.hidden = lines === 0;
+  button.onclick = () => go(between(fromMs, toMs));
+  say(button, `${count(lines)} new ${lines === 1 ? 'line is' : 'lines are'} older than these rows`);
+}
 
 /**
  * Runs until `signal` aborts.
@@ -29,6 +41,14 @@ export async function tail(view, { cursor, signal, onState }) {
   let problem = '';
   let position = cursor;
   let stream = new AbortController();
+  const late = { lines: 0, fromMs: Number.POSITIVE_INFINITY, toMs: 0 };
+  const noteIfLate = (/** @type {Row} */ { time }) => {
+    const known = hasSkipped ? waiting : [...onScreen.rows, ...waiting];
+    if (known.filter((row) => row.time > time).length < LIVE_ROWS) return;
+    late.lines += 1;
+    late.fromMs = Math.min(late.fromMs, time);
+    late.toMs = Math.max(late.toMs, time + 1);
+  };
 
   const drawing = setInterval(() => {
     if (arrived > FLOOD_ROWS) stream.abort();
@@ -40,9 +60,14 @@ export async function tail(view, { cursor, signal, onState }) {
       waiting = [];
       hasSkipped = false;
     }
+    if (!held) showLate(late);
+    if (!held && isConnected) onScreen.listedAtMs = loggerNow();
     onState(!isConnected ? 'away' : held ? 'held' : stream.signal.aborted ? 'skipping' : 'live', problem);
   }, DRAW_MS);
-  signal.addEventListener('abort', () => clearInterval(drawing));
+  signal.addEventListener('abort', () => {
+    clearInterval(drawing);
+    showLate({ ...late, lines: 0 });
+  });
 
   while (!signal.aborted) {
     try {
@@ -71,6 +96,7 @@ export async function tail(view, { cursor, signal, onState }) {
         onRow(row, next) {
           position = next;
           arrived += 1;
+          noteIfLate(row);
           if (waiting.push(row) > 2 * LIVE_ROWS) waiting = newestOf(waiting.reverse(), LIVE_ROWS).reverse();
         },
       });

@@ -3,32 +3,34 @@ import { loggerNow, Refused } from './api.js';
 import { ALL_CLUSTERS, hasRemoteTopics, isAllPods, noteClusters } from './clusters.js';
 import { completeIn, makeCompletion } from './completion.js';
 import { makeContext, showContext } from './context.js';
-import { makeControls, offerTopics, showControls, showHints, showLayout, showMistake } from './controls.js';
-import { reachOf } from './coverage.js';
+import { makeControls, offerTopics, showControls, showLayout, showMistake } from './controls.js';
+import { isCaveat, reachOf } from './coverage.js';
 import { byId, onClick, say } from './dom.js';
 import { makeDownloads } from './download.js';
 import { makeFolding } from './folding.js';
+import { showHints } from './hints.js';
 import { makeHistogram } from './histogram.js';
-import { copyLink, lastSearch } from './link.js';
+import { copyLink } from './link.js';
 import { tail } from './live.js';
 import { currentView, go, landOn, whenViewChanges } from './navigation.js';
 import { makeProgress, SLOW_MS, showEnded, showRunning, showStopped } from './progress.js';
 import { RankedSearch } from './ranked-search.js';
 import { RowSearch } from './row-search.js';
 import { addStored, drawRows, makeRows, release, rowCount, showEmpty, showRows, updateRows } from './rows.js';
+import { onScreen } from './shown-period.js';
 import { makeSidebar } from './sidebar.js';
 import { showSources } from './sources.js';
 import { makeStatistics, showChoices } from './statistics.js';
 import { clearSummaries, endSummaries, summarize } from './summaries.js';
 import { clearTrouble, expectTrouble, makeTrouble } from './trouble.js';
-import { ALL_PODS, hasNamespaceTopics, isRanked, PODS_TOPIC } from './view.js';
+import { ALL_PODS, hasNamespaceTopics, isRanked, PODS_TOPIC, withoutAges } from './view.js';
 
 /** @import { TopicInfo } from '../contract/index.ts' */
 /** @typedef {RowSearch | RankedSearch} Search */
 
 const PAGE_ROWS = 100;
 const DRAW_MS = 250;
-/** The hints that are shown although there are rows. */
+/** The hints about the query that are shown although there are rows. */
 const BESIDE_ROWS = ['higher-level', 'longer-word', 'audit-topic', 'ignored-groups'];
 /** A change of only these properties of the view keeps the rows. */
 const PRESENTATION = ['columns', 'show', 'stat', 'field', 'share', 'by', 'zone'];
@@ -130,7 +132,7 @@ async function searchAgain() {
   following = null;
   const limit = firstRows;
   firstRows = PAGE_ROWS;
-  lastSearch.atMs = loggerNow();
+  onScreen.listedAtMs = loggerNow();
   showControls(currentView());
   showChoices();
   // A pick shows at once, before its counts arrive.
@@ -144,7 +146,9 @@ async function searchAgain() {
   pace.hidden = true;
   showEmpty(null);
   say(byId('download-note'), '');
-  search = isRanked(currentView()) ? new RankedSearch(named(), limit) : new RowSearch(named(), limit);
+  // The logger would count ages from its own moment, which a link or a download could not repeat.
+  const view = withoutAges(named(), onScreen.listedAtMs);
+  search = isRanked(view) ? new RankedSearch(view, limit) : new RowSearch(view, limit);
   await load(search);
 }
 
@@ -206,7 +210,8 @@ function showFound(found, isSlow) {
 }
 
 /** Begins the live lines once, when an answer has said where. @param {Search} found */
-async function follow({ follow: cursor }) {
+async function follow(found) {
+  const cursor = found.follow;
   if (following !== null || cursor === undefined || !currentView().live) return;
   following = new AbortController();
   const { signal } = following;
@@ -225,7 +230,10 @@ async function follow({ follow: cursor }) {
       if (wasEmpty && rowCount() > 0) {
         wasEmpty = false;
         showEmpty(null);
-        showHints([]);
+        showHints(
+          'rows',
+          found.hints.filter(({ code }) => code === 'deleted-period'),
+        );
       }
       if (rowCount() >= PAGE_ROWS) further.hidden = false;
     },
@@ -242,8 +250,11 @@ function showEnd(found, interruption) {
   say(further, why ? 'Search further' : currentView().order === 'newest' ? 'Older records' : 'Newer records');
   further.hidden = !hasMore;
   further.disabled = false;
-  showEmpty(rowCount() === 0 && !why && !summary ? chosenTopics() : null);
-  showHints(hints.filter(({ code }) => rowCount() === 0 || BESIDE_ROWS.includes(code)));
+  showEmpty(rowCount() === 0 && !why && !summary ? chosenTopics() : null, hints);
+  showHints(
+    'rows',
+    hints.filter((hint) => rowCount() === 0 || isCaveat(hint) || BESIDE_ROWS.includes(hint.code)),
+  );
   if (following === null) state(summary);
 }
 

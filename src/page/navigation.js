@@ -65,14 +65,17 @@ export const isFilterable = (name, value) => name !== '' && FILTERABLE.test(name
 /** A button that narrows the query. @param {Filter} filter @param {string} text @param {string} className */
 export function filterButton(filter, text, className) {
   const label = inOrder(`${filter.isExcluded ? 'Hide' : 'Only'} ${filter.name}: ${filter.value}`);
-  return viewButton(label, inOrder(text), className, () => ({ q: withFilter(query.value, filter) }));
+  const button = viewButton(label, inOrder(text), className, () => ({ q: withFilter(query.value, filter) }));
+  // `fill` keeps an equal button with its handler, so a button for another term must differ.
+  if (filter.isCased) button.value = 'cased';
+  return button;
 }
 
 /** The buttons + and −. @param {string} name @param {string} value */
-export const filterSigns = (name, value) =>
+export const filterSigns = (name, value, isCased = false) =>
   isFilterable(name, value)
     ? [false, true].map((isExcluded) =>
-        filterButton({ name, value, isExcluded }, isExcluded ? '−' : '+', 'sign'),
+        filterButton({ name, value, isExcluded, isCased }, isExcluded ? '−' : '+', 'sign'),
       )
     : [];
 

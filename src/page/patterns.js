@@ -4,7 +4,7 @@ import { inOrder, withoutColours } from '../display/line.js';
 import { messageOf } from './api.js';
 import { podOf, shortenedLine } from './cells.js';
 import { hasSeveralClusters } from './clusters.js';
-import { shortfallNote, shortfallOf } from './coverage.js';
+import { deletedBefore, noMatchText, shortfallNote, shortfallOf } from './coverage.js';
 import { byId, element, fill, say, svgElement } from './dom.js';
 import { withTerm } from './filters.js';
 import { count, moment, span } from './format.js';
@@ -95,8 +95,10 @@ function showChanges(answer, problem = '') {
 }
 
 /** @param {SearchChanges} answer */
-function titleOf({ changes, changeCount, compared }) {
+function titleOf({ changes, changeCount, compared, hints }) {
   const period = `from ${moment(compared.since)} to ${moment(compared.until)}`;
+  if (compared.matches === 0 && deletedBefore(hints) !== undefined)
+    return `Changes are unknown: the lines ${period} may have been deleted`;
   if (compared.matches === 0) return `All is new, since nothing matches ${period}. Choose a shorter range`;
   const first = changeCount > changes.length ? `The first ${changes.length} of ` : '';
   return `${first}${count(changeCount)} ${changeCount === 1 ? 'change' : 'changes'} against the time ${period}`;
@@ -106,7 +108,7 @@ function titleOf({ changes, changeCount, compared }) {
 function noteOn(answer) {
   const { patterns, patternCount, exact, sampled, matches, complete } = answer;
   return [
-    complete && matches === 0 && 'No record matches.',
+    complete && matches === 0 && noMatchText(answer.hints),
     patternCount > patterns.length &&
       `These are the first ${patterns.length} of ${count(patternCount)} patterns.`,
     !complete && shortfallNote(answer),

@@ -3,9 +3,9 @@ import { loggerNow } from './api.js';
 import { byId, onSubmit, say } from './dom.js';
 import { shifted, zone } from './format.js';
 import { chartStart } from './histogram.js';
-import { lastSearch } from './link.js';
 import { currentView, go } from './navigation.js';
 import { timeIn } from './pasted-time.js';
+import { onScreen } from './shown-period.js';
 import { fixedPeriod } from './view.js';
 
 const range = byId('log-range', HTMLSelectElement);
@@ -46,7 +46,7 @@ export function showTimes() {
 
 function periodInView() {
   const view = currentView();
-  const nowMs = wholeSecondFrom(view.live ? loggerNow() : lastSearch.atMs);
+  const nowMs = wholeSecondFrom(view.live ? loggerNow() : onScreen.listedAtMs);
   const { since, until } = fixedPeriod(view, nowMs);
   // The API reads the times of an address as UTC.
   const defaults = { isUtc: true, nowMs };

@@ -3,7 +3,7 @@
 
 import { inOrder } from '../display/line.js';
 import { isFinal, Refused } from './api.js';
-import { isAboutCoverage } from './coverage.js';
+import { isAboutCoverage, isCaveat } from './coverage.js';
 import { sleep } from './dom.js';
 import { count } from './format.js';
 import { findRanked, slim } from './search.js';
@@ -64,7 +64,8 @@ export class RankedSearch {
   #settle({ complete, matches, measured, hints = [], error }) {
     const { order, sort } = this.#view;
     this.hasMore = !complete;
-    this.missing = complete ? '' : (error?.detail ?? hints[0]?.detail ?? 'not all records were compared');
+    const reason = error ?? hints.find((hint) => !isCaveat(hint));
+    this.missing = complete ? '' : (reason?.detail ?? 'not all records were compared');
     this.hints = hints.filter((hint) => hint.detail !== this.missing && !isAboutCoverage(hint));
     if (measured > 0) this.summary = `The ${count(this.rows.length)} ${order} of ${count(measured)} values`;
     else if (matches > 0) this.summary = `No match has a number in ${inOrder(sort)}`;

@@ -1,7 +1,7 @@
 // The rows of one search, which may take many requests. A request that is cut off is repeated from its cursor, on any logger, and its
 // rows replace those of the first attempt. So no row is missing or shown twice.
 import { isFinal, Refused } from './api.js';
-import { coverageOf, isAboutCoverage } from './coverage.js';
+import { coverageOf, isAboutCoverage, isCaveat } from './coverage.js';
 import { sleep } from './dom.js';
 import { findRows, slim } from './search.js';
 
@@ -108,6 +108,9 @@ export class RowSearch {
     // Only the first answer has hints about the query.
     if (this.#cursor === null)
       this.hints = hints.filter((hint) => !GAPS.includes(hint.code) && !isAboutCoverage(hint));
+    // A later one may be the first to meet a deleted period, or values that cannot be compared.
+    const isNew = (/** @type {SearchHint} */ hint) => this.hints.every(({ code }) => code !== hint.code);
+    this.hints = [...this.hints, ...hints.filter(isCaveat).filter(isNew)];
     this.left -= this.#unsettled.length;
     this.#settled = this.rows;
     this.#unsettled = [];

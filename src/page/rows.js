@@ -2,14 +2,17 @@
 
 import { fieldsNamed, inOrder } from '../display/line.js';
 import { token } from './api.js';
+import { deletedBefore, noMatchText } from './coverage.js';
 import { byId, element, fill, say } from './dom.js';
 import { zone } from './format.js';
 import { currentView, viewButton } from './navigation.js';
 import { closeRow, headsOf, layoutOf, rowOf, walkRows } from './row.js';
+import { onScreen } from './shown-period.js';
 import { continues, withTracesUpright } from './trace.js';
 import { isRanked } from './view.js';
 
 /** @import { TopicInfo } from '../contract/index.ts' */
+/** @import { SearchHint } from '../contract/search.ts' */
 /** @import { Row } from './search.js' */
 
 const table = byId('log', HTMLTableElement);
@@ -90,6 +93,7 @@ export function addStored(found, max) {
 export const newestOf = (all, max) => all.toSorted((one, other) => other.time - one.time).slice(0, max);
 
 export function drawRows() {
+  onScreen.rows = rows;
   const layout = layoutOf(rows);
   const wanted = JSON.stringify([layout, currentView().zone]);
   if (wanted !== drawnLayout) [drawn, drawnLayout] = [new WeakMap(), wanted];
@@ -141,12 +145,17 @@ function timeHead() {
   return element('th', { scope: 'col', className: 'time', ariaSort: isByTime ? direction : null }, button);
 }
 
-/** What the table says when it has no rows, and what to do next. @param {readonly TopicInfo[] | null} topics Null hides it. */
-export function showEmpty(topics) {
+/**
+ * What the table says when it has no rows, and what to do next.
+ * @param {readonly TopicInfo[] | null} topics Null hides it. @param {readonly SearchHint[]} [hints]
+ */
+export function showEmpty(topics, hints) {
   const { q, since, until } = currentView();
-  const isNew = topics?.every(({ partitions = [] }) =>
-    partitions.every(({ first, commit }) => first === commit),
+  const isNew = topics?.every(
+    ({ partitions = [] }) =>
+      deletedBefore(hints) === undefined && partitions.every(({ first, commit }) => first === commit),
   );
+  say(byId('log-no-match-title'), noMatchText(hints));
   byId('log-empty').hidden = isNew !== true;
   byId('log-no-match').hidden = isNew !== false;
   byId('log-all-time').hidden = since === 'all' && until === '';

@@ -4,9 +4,10 @@ import { continued, FIRST_STEP_MS } from '../display/continued.js';
 import { asDrawn, isPlainLine, withErasures, withoutCodes, withoutColours } from '../display/line.js';
 import { linesAround } from '../display/pod-lines.js';
 import { call, Refused } from './api.js';
+import { isCaveat } from './coverage.js';
 import { sleep } from './dom.js';
 
-/** @import { ContextEnd, RankingEnd, SearchChanges, SearchCounts, SearchEnd, SearchFields, SearchPatterns, SearchProgress, SearchRow, SearchStats, SearchValues } from '../contract/search.ts' */
+/** @import { ContextEnd, RankingEnd, SearchChanges, SearchCounts, SearchEnd, SearchFields, SearchHint, SearchPatterns, SearchProgress, SearchRow, SearchStats, SearchValues } from '../contract/search.ts' */
 /** @import { SearchTrouble } from '../contract/trouble.ts' */
 /** @import { Place } from './api.js' */
 /** @import { View } from './view.js' */
@@ -14,7 +15,7 @@ import { sleep } from './dom.js';
 /**
  * A match without its value, which can have megabytes. `line` is the start of what the program wrote. In a line of plain text, the
  * fields only repeat parts of that text. `drawn` is the last state of a progress bar.
- * @typedef {Pick<SearchRow, 'partition' | 'offset' | 'time' | 'message'> & { topic: string, line: string, isPlain: boolean, drawn?: string, repeats?: number }
+ * @typedef {Pick<SearchRow, 'partition' | 'offset' | 'timestamp' | 'time' | 'message'> & { topic: string, line: string, isPlain: boolean, drawn?: string, repeats?: number }
  *   & { [Name in 'level' | 'service' | 'source' | 'highlights' | 'fields']: SearchRow[Name] }} Row
  */
 /** @typedef {{ before: number, after: number, q: string, isAnySource?: boolean, signal?: AbortSignal }} ContextOptions */
@@ -91,7 +92,7 @@ export const lineOf = ({ line, value, base64 }) => line ?? value ?? base64 ?? ''
 
 /** One field or character more than is shown tells that there are more. @param {SearchRow} row @returns {Row} */
 export function slim(row) {
-  const { topic = '', partition, offset, time, level, service, source, fields } = row;
+  const { topic = '', partition, offset, timestamp, time, level, service, source, fields } = row;
   const { text: message, highlights } = withoutCodes(row.message, row.highlights);
   const line = withoutColours(lineOf(row)).slice(0, LINE_CHARACTERS_MAX + 1);
   const isPlain = isPlainLine(line);
@@ -99,7 +100,7 @@ export function slim(row) {
   return {
     // The match may be in an earlier state.
     ...(isPlain && drawn !== line && !highlights?.length && { drawn }),
-    ...{ topic, partition, offset, time, level, service, source, highlights, line, isPlain },
+    ...{ topic, partition, offset, timestamp, time, level, service, source, highlights, line, isPlain },
     // The API cuts a long message, but the cause of an error is at the end of its stack trace.
     message: isPlain && line.startsWith(message) ? line : message,
     fields: fields?.slice(0, FIELDS_MAX + 1).map((field) => {
@@ -156,7 +157,8 @@ export async function followRows({ topic, q }, { cursor, signal, onOpen, onGap, 
       if (data === '') return;
       const parsed = JSON.parse(data);
       if (event === 'problem') throw new Refused(parsed.status, parsed);
-      if (event === 'hints') onGap(parsed.hints[0]?.detail ?? '');
+      if (event === 'hints')
+        onGap(parsed.hints.find((/** @type {SearchHint} */ hint) => !isCaveat(hint))?.detail ?? '');
       else onRow(slim(parsed), id);
     },
   });
@@ -231,6 +233,7 @@ export async function findContextByTime(place, options) {
  * @property {AbortSignal} signal
  * @property {boolean} isRenewed The page has whole numbers for this search, which a part must not replace.
  * @property {(part: SearchProgress) => unknown} onPart Call it after a part was drawn. The count goes on when its promise resolves.
+ * @property {(hints?: readonly SearchHint[]) => void} [onHints] Gets those of each answer.
  * @property {(reason: string) => void} onBusy Why the count waits for the logger. Empty once it goes on.
  */
 
@@ -272,13 +275,22 @@ async function whenAdmitted(ask, onBusy) {
  * @param {(part: Summaries[Route]) => void} draw
  * @returns {Promise<Summaries[Route]>}
  */
-export const wholeSummaryOf = (route, view, more, { signal, isRenewed, onPart, onBusy, limitMs }, draw) =>
+export const wholeSummaryOf = (
+  route,
+  view,
+  more,
+  { signal, isRenewed, onPart, onHints, onBusy, limitMs },
+  draw,
+) =>
   continued(
-    ({ cursor = null, timeoutMs }) =>
-      whenAdmitted(
+    async ({ cursor = null, timeoutMs }) => {
+      const answer = await whenAdmitted(
         () => summaryOf(route, view, { ...more, cursor, timeout: `${timeoutMs}ms` }, signal),
         onBusy,
-      ),
+      );
+      onHints?.(answer.hints);
+      return answer;
+    },
     {
       // Patterns take a sample that fits their time.
       firstMs: route === 'patterns' ? TIMEOUT_MAX_MS : FIRST_STEP_MS,

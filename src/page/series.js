@@ -1,7 +1,7 @@
 // Turns counts and statistics over time into what the chart draws.
 
 import { distinctErrorOf, shareText } from '../display/shares.js';
-import { shortfallOf } from './coverage.js';
+import { deletedBefore, shortfallOf } from './coverage.js';
 import { compact, count, measure } from './format.js';
 
 /** @import { SearchCounts, SearchStats } from '../contract/search.ts' */
@@ -36,6 +36,7 @@ import { compact, count, measure } from './format.js';
  * @property {boolean} complete
  * @property {string} coverage Why it is not complete, if that is known.
  * @property {number | undefined} reachedTime Older records were not counted.
+ * @property {number | undefined} deletedTime Older records may have been deleted.
  * @property {Period} [period] Set if the buckets leave out stray lines.
  */
 
@@ -83,6 +84,7 @@ export function plotOfCounts(answer, by) {
     complete,
     coverage: shortfallOf(answer),
     reachedTime,
+    deletedTime: deletedBefore(answer.hints),
   };
 }
 
@@ -133,6 +135,7 @@ export function plotOfStatistics(answer, wanted) {
     complete,
     coverage: shortfallOf(answer),
     reachedTime,
+    deletedTime: deletedBefore(answer.hints),
   };
 }
 

@@ -6,6 +6,7 @@ import { messageOf } from './api.js';
 import { counted } from './cells.js';
 import { learnFields } from './completion.js';
 import { byId, element, fill, say } from './dom.js';
+import { hasTwin } from './filters.js';
 import { count } from './format.js';
 import { currentView, filterSigns, toggledColumn, viewButton } from './navigation.js';
 import { summaryOf, wholeSummaryOf } from './search.js';
@@ -165,10 +166,16 @@ function itemsOf(field) {
     : (shown?.values.get(name) ?? (shown?.signal.aborted ? 'Not counted' : 'Counting…'));
   if (typeof all === 'string') return [element('li', { className: 'quiet' }, all)];
   const amount = { highest: all.values[0]?.count ?? 1, isExact: all.exact && all.complete };
+  const listed = all.values.map(({ value }) => value);
   return all.values.map(({ value, count: matches }) => {
     const label = element('span', { className: 'value' }, ...counted(value, { ...amount, matches }));
     // The API cuts longer values, so a filter would not find them.
-    return element('li', {}, label, ...(value.length < 256 ? filterSigns(name, value) : []));
+    return element(
+      'li',
+      {},
+      label,
+      ...(value.length < 256 ? filterSigns(name, value, hasTwin(value, listed)) : []),
+    );
   });
 }
 

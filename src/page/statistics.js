@@ -2,9 +2,9 @@
 
 import { inOrder } from '../display/line.js';
 import { distinctErrorOf, inexactText, shareText } from '../display/shares.js';
-import { shortfallNote } from './coverage.js';
+import { noMatchText, shortfallNote } from './coverage.js';
 import { byId, element, fill, say } from './dom.js';
-import { escaped, groupNamesIn, withFilter, withTerm } from './filters.js';
+import { escaped, groupNamesIn, hasTwin, withFilter, withTerm } from './filters.js';
 import { count, measure } from './format.js';
 import { currentView, filterButton, go, isFilterable, typedQuery, viewButton } from './navigation.js';
 import { STATUS_FIELDS } from './requests.js';
@@ -13,6 +13,7 @@ import { wholeSummaryOf } from './search.js';
 import { PERCENTILES, parametersFor, statisticIn, titleOf } from './series.js';
 
 /** @import { SearchFields, SearchStats } from '../contract/search.ts' */
+/** @import { Filter } from './filters.js' */
 /** @import { Loading } from './search.js' */
 /** @import { View } from './view.js' */
 
@@ -55,7 +56,9 @@ function likelyChoicesFor(statistic) {
   if (statistic === 'count') return {};
   if (statistic === 'share') {
     const status = fields.find(({ name, type }) => type === 'number' && STATUS_FIELDS.includes(name));
-    return { share: status === undefined ? 'level:>=error' : `${status.name}:>=500` };
+    if (status === undefined) return { share: 'level:>=error' };
+    // A share divides by the matches, so these must be the requests.
+    return { q: withTerm(typedQuery(), `${status.name}:>=100`), share: `${status.name}:>=500` };
   }
   if (statistic === 'distinct') {
     const names = Object.values(groupable(fields.length)).flat();
@@ -145,7 +148,7 @@ export async function loadTable(view, loading) {
 /** Null empties it. @param {SearchStats | null} answer @param {View} view */
 export function showTable(answer, view) {
   const { by, stat: sortedBy } = view;
-  const { groups = [], unit = null, matches = 0 } = answer ?? {};
+  const { groups = [], groupCount = 0, unit = null, matches = 0 } = answer ?? {};
   const stats = ['count', ...(MEASURES.includes(sortedBy) ? MEASURES : (COUNTED[sortedBy] ?? []))];
   const heads = stats.map((name) => (name === 'count' || unit === null ? name : `${name}_${unit}`));
   const isDistinct = sortedBy === 'distinct';
@@ -173,15 +176,27 @@ export function showTable(answer, view) {
     ),
   ]);
   const highest = Math.max(0, ...groups.map((group) => statisticIn(group, sortedBy) ?? 0));
+  const listed = by.map((_, at) => groups.map((group) => group.by[at]));
+  /** @param {string} value @param {number} at @returns {Filter} */
+  const filterOf = (value, at) => {
+    const name = by[at] ?? '';
+    // Another spelling may be among the groups that are not listed. Kubernetes has only lower-case names.
+    const mayHaveTwin =
+      groupCount > groups.length && !SOURCES.includes(name) && value.toLowerCase() !== value.toUpperCase();
+    return { name, value, isExcluded: false, isCased: mayHaveTwin || hasTwin(value, listed[at] ?? []) };
+  };
   const rowOf = (/** @type {SearchStats['groups'][number]} */ group) => {
+    const filters = group.by.map((value, at) => (value === null ? null : filterOf(value, at)));
     const bar = element('i');
     bar.style.width = `${Math.round((80 * (statisticIn(group, sortedBy) ?? 0)) / (highest || 1))}%`;
     const percent = sortedBy === 'count' ? `${((100 * group.count) / matches).toFixed(1)} %` : '';
     return element(
       'tr',
       {},
-      ...by.map((name, at) => groupCell(name, group.by[at] ?? null)),
-      ...stats.map((name) => element('td', { className: 'number' }, numberOf(group, name, unit, view))),
+      ...by.map((name, at) => groupCell(name, filters[at] ?? null)),
+      ...stats.map((name) =>
+        element('td', { className: 'number' }, numberOf(group, name, { ...view, unit, filters })),
+      ),
       element('td', { className: 'share' }, bar, percent),
     );
   };
@@ -190,8 +205,11 @@ export function showTable(answer, view) {
   say(byId('statistics-note'), answer === null ? '' : noteOn(answer));
 }
 
-/** @param {SearchStats['groups'][number]} group @param {string} statistic @param {string | null} unit @param {View} view */
-function numberOf(group, statistic, unit, { by, field: measured, share: second }) {
+/**
+ * @param {SearchStats['groups'][number]} group @param {string} statistic
+ * @param {View & { unit: string | null, filters: (Filter | null)[] }} options `filters` select the group.
+ */
+function numberOf(group, statistic, { by, field: measured, share: second, unit, filters }) {
   const amount = statisticIn(group, statistic);
   if (amount === null || statistic === 'count') return count(amount);
   if (statistic === 'distinct') return `${group.distinctError ? '~' : ''}${count(amount)}`;
@@ -204,8 +222,8 @@ function numberOf(group, statistic, unit, { by, field: measured, share: second }
   );
   if (!isSelectable || !(isMatching ? amount > 0 : THRESHOLDS.includes(statistic))) return text;
   const terms = by.map((name, at) => {
-    const value = group.by[at] ?? null;
-    return value === null ? `NOT ${escaped(name)}:*` : withFilter('', { name, value, isExcluded: false });
+    const filter = filters[at];
+    return filter ? withFilter('', filter) : `NOT ${escaped(name)}:*`;
   });
   terms.push(isMatching ? `(${second})` : `${escaped(measured)}:>=${amount}${unit ?? ''}`);
   const button = viewButton(
@@ -223,16 +241,14 @@ function numberOf(group, statistic, unit, { by, field: measured, share: second }
   return button;
 }
 
-/** @param {string} name @param {string | null} value */
-function groupCell(name, value) {
-  if (value === null) return element('th', { scope: 'row', className: 'quiet' }, inOrder(`no ${name}`));
-  const text = value || '(empty)';
+/** @param {string} name @param {Filter | null} filter */
+function groupCell(name, filter) {
+  if (filter === null) return element('th', { scope: 'row', className: 'quiet' }, inOrder(`no ${name}`));
+  const text = filter.value || '(empty)';
   return element(
     'th',
     { scope: 'row' },
-    isFilterable(name, value)
-      ? filterButton({ name, value, isExcluded: false }, text, 'name')
-      : inOrder(text),
+    isFilterable(name, filter.value) ? filterButton(filter, text, 'name') : inOrder(text),
   );
 }
 
@@ -241,7 +257,7 @@ function noteOn(answer) {
   const { groups, groupCount, exact, percentileError, complete, matches } = answer;
   const distinctError = distinctErrorOf(groups);
   return [
-    complete && matches === 0 && 'No record matches.',
+    complete && matches === 0 && noMatchText(answer.hints),
     groupCount > groups.length && `These are the first ${groups.length} of ${count(groupCount)} groups.`,
     !exact && `There were too many groups, so ${inexactText(groups)}.`,
     !complete && shortfallNote(answer),

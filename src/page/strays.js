@@ -53,5 +53,5 @@ export function narrowed(whole, part, period) {
   const series = part.series.every((one) => sameIn(whole, one))
     ? whole.series.map((one) => ({ ...one, values: sameIn(part, one)?.values ?? part.times.map(() => null) }))
     : part.series;
-  return { ...part, series, matches: whole.matches, period };
+  return { ...part, series, matches: whole.matches, deletedTime: whole.deletedTime, period };
 }

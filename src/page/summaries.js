@@ -1,12 +1,15 @@
 // Loads what surrounds the rows: the chart, the table of the tab, and the sidebar. They fill while a long count goes on. While live
 // they are renewed, the less often the longer they take.
-import { isFinal, Refused } from './api.js';
+import { isFinal, loggerNow, Refused } from './api.js';
 import { loadChart } from './chart-data.js';
+import { isCaveat } from './coverage.js';
 import { byId, say, sleep } from './dom.js';
+import { clearHints, showHints } from './hints.js';
 import { showPlot } from './histogram.js';
 import { currentView } from './navigation.js';
 import { loadChanges, loadPatterns, showPatterns } from './patterns.js';
 import { SLOW_MS, showEnded, showRunning, showStopped } from './progress.js';
+import { onScreen } from './shown-period.js';
 import { clearSidebar, loadSidebar } from './sidebar.js';
 import { loadTable, showChoices, showTable } from './statistics.js';
 import { loadTrouble } from './trouble.js';
@@ -70,6 +73,7 @@ export async function summarize(view, isSlow = false) {
   checking = new AbortController();
   let { signal } = summarizing;
   outdated = new Set(PARTS);
+  clearHints('rows');
   showChoices();
   say(byId('chart-error'), '');
   if (isSlow) showCounting(view);
@@ -77,6 +81,7 @@ export async function summarize(view, isSlow = false) {
   for (let isRenewed = false; !signal.aborted; ) {
     const startMs = performance.now();
     let pauseMs = RENEWAL_MS;
+    onScreen.countedAtMs = loggerNow();
     loadTrouble(view, isRenewed, checking.signal);
     try {
       await loadAll(view, isRenewed, signal);
@@ -116,7 +121,12 @@ async function loadAll(view, isRenewed, signal) {
       report();
       return turn;
     };
-    await loader(view, { signal, isRenewed, onPart, onBusy });
+    /** @type {Loading['onHints']} */
+    const onHints = (hints = []) => {
+      // The sidebar asks wider questions than the user has.
+      if (!signal.aborted && part !== 'sidebar') showHints(part, hints.filter(isCaveat));
+    };
+    await loader(view, { signal, isRenewed, onPart, onHints, onBusy });
     if (!signal.aborted) outdated.delete(part);
     unfinished.delete(part);
   };

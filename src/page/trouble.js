@@ -4,8 +4,10 @@ import { inOrder } from '../display/line.js';
 import { groupsByCause } from '../display/trouble-groups.js';
 import { loggerNow, messageOf } from './api.js';
 import { shortenedLine } from './cells.js';
+import { isCaveat } from './coverage.js';
 import { byId, element, fill, onClick, say } from './dom.js';
 import { count, moment, shortMoment } from './format.js';
+import { showHints } from './hints.js';
 import { showMarks } from './histogram.js';
 import { currentView, viewButton } from './navigation.js';
 import { nameOf } from './patterns.js';
@@ -88,6 +90,7 @@ export async function loadTrouble(view, isRenewed, signal) {
         isComplete: answer.complete,
         rows: answer.trouble,
       });
+    showHints('trouble', answer.hints?.filter(isCaveat) ?? []);
     marked = view;
     showMarks(answer.events);
   } catch (error) {

@@ -80,6 +80,12 @@ export function fixedPeriod({ since, until }, nowMs) {
   return { since: fixed(since), until: fixed(until || 'now') };
 }
 
+/** The view with the times that its ages mean at `nowMs`. An open end stays open. @param {View} view @param {number} nowMs @returns {View} */
+export function withoutAges(view, nowMs) {
+  const { since, until } = fixedPeriod(view, nowMs);
+  return { ...view, since, until: view.until && until };
+}
+
 /** The query part of the address, without defaults. @param {View} view */
 export function searchOf(view) {
   const given = new URLSearchParams();

@@ -230,8 +230,8 @@ describe('the Logs view in an incident', () => {
     await page.goto(`${api}/?since=all&topic=shop&q=20ms&column=duration`);
     await shows(page, '=1+1');
     assert.deepEqual((await download(page, 'CSV')).split('\r\n'), [
-      '\ufeff"time","level","service","duration","message","topic","partition","offset","line"',
-      `"2026-01-31T12:00:00.000Z","info","cart","20ms","'=1+1","shop",0,4,"${TOPICS.shop[4].replaceAll('"', '""')}"`,
+      '\ufeff"time","level","service","duration","message","topic","partition","offset","line","namespace","pod"',
+      `"2026-01-31T12:00:00.000Z","info","cart","20ms","'=1+1","shop",0,4,"${TOPICS.shop[4].replaceAll('"', '""')}","",""`,
       '',
     ]);
   });

@@ -48,6 +48,9 @@ test('the slowest lines, distinct values and shares, each kept in the link', asy
   await assertAccessible(page);
   await page.locator('#statistics-rows .number button').click();
   await has(page, '.row [data-name="user"]', ['eve', 'bob']);
-  assert.equal(await queryOf(page).inputValue(), 'service:="cart" AND (status:404 OR status:500)');
+  assert.equal(
+    await queryOf(page).inputValue(),
+    'status:>=100 AND service:="cart" AND (status:404 OR status:500)',
+  );
   assert.deepEqual(errors, []);
 });

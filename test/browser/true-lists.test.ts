@@ -1,0 +1,253 @@
+// Tests that links, downloads, the live list and statistics agree with the screen, and that the page tells "none" from "unknown".
+import assert from 'node:assert/strict';
+import { after, before, describe, it, type TestContext } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Browser, Page } from 'playwright-core';
+import { sharedConsul } from '../support/consul.ts';
+import { collectedRequest } from '../support/ingest.ts';
+import { Loggers } from '../support/loggers.ts';
+import { lineAt, podOf } from '../support/shop-pods.ts';
+import {
+  assertAccessible,
+  download,
+  has,
+  openPage,
+  press,
+  queryOf,
+  search,
+  startBrowser,
+} from './browser.ts';
+
+const HOUR_MS = 3_600_000;
+const NOON_MS = Date.UTC(2026, 0, 31, 12);
+const line = (time: number, msg: string, more = {}) => JSON.stringify({ level: 'info', time, msg, ...more });
+const CELLS = '#statistics-rows :is(th, .number)';
+
+describe('what the Logs view says is true', () => {
+  const consul = sharedConsul();
+  const ends: (() => Promise<void>)[] = [];
+  const owner = { after: (end: () => Promise<void>) => void ends.push(end), diagnostic: console.error };
+  let browser: Browser;
+  let api: string;
+  before(async () => {
+    browser = await startBrowser(owner);
+    api = (await (await Loggers.start(owner, { consulUrls: consul().urls, count: 1 })).inSync()).api;
+  });
+  after(async () => {
+    for (const end of ends.reverse()) await end();
+  });
+
+  async function send(topic: string, lines: readonly string[]): Promise<void> {
+    await fetch(`${api}/api/v1/topics/${topic}`, { method: 'PUT' });
+    const answer = await fetch(`${api}/api/v1/topics/${topic}/lines`, {
+      method: 'POST',
+      body: lines.join('\n'),
+    });
+    assert.equal(answer.status, 200);
+  }
+
+  async function open(t: TestContext, address: string): Promise<Page> {
+    const { page, errors } = await openPage(browser, `${api}/${address}`, { timezoneId: 'UTC' }, '#levels b');
+    t.after(async () => {
+      await page.unrouteAll({ behavior: 'ignoreErrors' });
+      await page.context().close();
+      assert.deepEqual(errors, []);
+    });
+    return page;
+  }
+
+  async function copiedLink(page: Page): Promise<string> {
+    await page.evaluate(
+      "addEventListener('copy', (e) => { window.copied = e.clipboardData.getData('text/plain'); })",
+    );
+    await press(page, 'Copy link');
+    await has(page, '#download-note', ['Link copied.']);
+    return page.evaluate('window.copied');
+  }
+
+  const shows = (page: Page, ...messages: string[]) => has(page, '#log .message', messages);
+  const saved = async (page: Page) =>
+    (await download(page, 'NDJSON'))
+      .trimEnd()
+      .split('\n')
+      .map((row) => JSON.parse(row).message);
+
+  /** Gives these hints to the answers of the routes that match. The rows have the route `search`. */
+  const addHints = (page: Page, routes: string, hints: readonly object[], change = (answer) => answer) =>
+    page.route(new RegExp(`/(?:${routes})\\?`), async (route) => {
+      const lines = (await (await route.fetch()).text()).trim().split('\n');
+      const last = JSON.parse(lines.pop());
+      const changed = last.end ? { end: { ...last.end, hints } } : change({ ...last, hints });
+      await route.fulfill({ body: `${[...lines, JSON.stringify(changed)].join('\n')}\n` });
+    });
+
+  it('links and downloads a paused list with its first and last lines, and without later ones', async (t) => {
+    await send('paused', [line(Date.now() + HOUR_MS, 'ahead')]);
+    const page = await open(t, '?topic=paused&live=off');
+    // The request is held until there are lines on both sides of the start of its period.
+    await page.route(
+      /\/search\?/,
+      async (route) => {
+        const sinceMs = Date.parse(new URL(route.request().url()).searchParams.get('since'));
+        await send('paused', [line(sinceMs - 1, 'outside'), line(sinceMs, 'first')]);
+        await route.continue();
+      },
+      { times: 1 },
+    );
+    await press(page, 'Search');
+    await shows(page, 'ahead', 'first');
+    const link = await copiedLink(page);
+    await shows(await open(t, new URL(link).search), 'ahead', 'first');
+
+    // The page allows 2 s for the error of its clock.
+    await sleep(4000);
+    await send('paused', [line(Date.now(), 'later')]);
+    assert.equal(await copiedLink(page), link);
+    assert.deepEqual(await saved(page), ['ahead', 'first']);
+  });
+
+  it('links and downloads the rows that a live list has kept beyond its period', async (t) => {
+    await send('aging', [line(Date.now() - HOUR_MS, 'outside')]);
+    const page = await open(t, '?topic=aging&since=1s');
+    await has(page, '#log-state', ['Live']);
+    await send('aging', [line(Date.now(), 'kept')]);
+    await shows(page, 'kept');
+    await sleep(4000);
+    assert.deepEqual(await saved(page), ['kept']);
+    await page.goto(await copiedLink(page));
+    await shows(page, 'kept');
+  });
+
+  it('saves the printed line, the namespace and the pod as CSV', async (t) => {
+    await fetch(`${api}/api/v1/topics/printed`, { method: 'PUT' });
+    await fetch(`${api}/v1/logs`, {
+      method: 'POST',
+      headers: { 'content-type': 'application/json', 'dlog-topic': 'printed' },
+      body: collectedRequest([lineAt(0, podOf('shop', 'web-0', 'app'), 'level=warn msg=slow')]),
+    });
+    const page = await open(t, '?topic=printed&since=all');
+    const [names, row] = (await download(page, 'CSV')).split('\r\n');
+    assert.match(names, /"offset","line","namespace","pod"$/);
+    assert.match(row, /,0,"level=warn msg=slow","shop","web-0"$/);
+  });
+
+  it('tells of a new line that is older than all rows of a full live list, and leads to it', async (t) => {
+    const startMs = Date.now() - 60_000;
+    await send(
+      'full',
+      Array.from({ length: 100 }, (_, at) => line(startMs + at, `line ${at}`)),
+    );
+    const page = await open(t, '?topic=full');
+    await has(page, '#log-state', ['Live']);
+    await send('full', [line(Date.now(), 'fresh')]);
+    await page.locator('#log').getByText('fresh').waitFor();
+    assert.equal(await page.locator('#log-late').isVisible(), false);
+    await send('full', [line(startMs - 60_000, 'delayed')]);
+    await press(page, '1 new line is older than these rows');
+    await shows(page, 'delayed');
+    assert.equal(await page.locator('#log-late').isVisible(), false);
+  });
+
+  it('divides failed requests by requests', async (t) => {
+    await send(
+      'requests',
+      ['status=200', 'status=502', 'msg=starting', 'msg=ready'].map((text) => `level=info ${text}`),
+    );
+    const page = await open(t, '?topic=requests&show=statistics');
+    await page.locator('#line-fields summary', { hasText: 'status' }).waitFor();
+    await page.locator('#chart-stat').selectOption('share');
+    await has(page, CELLS, ['2', '1', '50%']);
+  });
+
+  it('leads from Bob only to Bob, and from bob only to bob', async (t) => {
+    const users = ['Bob', 'bob', 'bob', 'ann', 'A "b" (c/d)', 'a "B" (c/d)'];
+    await send(
+      'users',
+      users.map((user, at) => line(NOON_MS + at, `line ${at}`, { user })),
+    );
+    const page = await open(t, '?topic=users&since=all&by=user&show=statistics');
+    await page.locator('#line-fields summary', { hasText: 'user' }).click();
+    for (const [within, name, matches] of [
+      ['#statistics', 'Only user: Bob', '1 match'],
+      ['#statistics', 'Only user: A "b" (c/d)', '1 match'],
+      ['#levels', 'Only user: bob', '2 matches'],
+      ['#fields', 'Hide user: Bob', '5 matches'],
+    ]) {
+      await page.locator(within).getByRole('button', { name, exact: true }).click();
+      await has(page, '#levels b', [matches]);
+      await search(page, '');
+      await has(page, '#levels b', ['6 matches']);
+    }
+    await page.locator('#statistics').getByRole('button', { name: 'Only user: ann' }).click();
+    assert.equal(await queryOf(page).inputValue(), 'user:="ann"');
+  });
+
+  const PERIOD = `since=${NOON_MS}&until=${NOON_MS + HOUR_MS}`;
+  const DELETED = { code: 'deleted-period', detail: 'Lines were deleted.', time: NOON_MS + HOUR_MS / 2 };
+  const CAVEATS = [
+    DELETED,
+    { code: 'unknown-field', detail: 'No record has the field levl.' },
+    { code: 'not-compared', detail: '3 values were not compared.' },
+  ];
+  const ALL = 'search|counts|stats|patterns|changes|trouble';
+
+  it('shades a deleted period, and does not call it empty', async (t) => {
+    await send('evicted', [line(DELETED.time, 'kept')]);
+    const page = await open(t, `?topic=evicted&${PERIOD}`);
+    await has(page, '#histogram .deleted, #deletion', []);
+    await addHints(page, ALL, [DELETED]);
+    await search(page, 'declined');
+    const text = 'Lines of this period may have been deleted. None of the remaining records matches.';
+    await has(page, '#log-no-match b:visible', [text]);
+    await has(page, '#deletion', ['Lines before 2026-01-31 12:30:00 may have been deleted']);
+    const bars = await page.locator('#histogram > div').evaluateAll((all) => all.map((bar) => bar.className));
+    assert.deepEqual(
+      bars,
+      bars.map((_, at) => (at < bars.length / 2 ? 'deleted' : '')),
+    );
+    await assertAccessible(page);
+    await press(page, 'Statistics');
+    await has(page, '#statistics-note', [text]);
+    await press(page, 'Patterns');
+    await has(page, '#patterns-note', [text]);
+  });
+
+  it('shows the hints of each view beside its matches, once', async (t) => {
+    await send('hinted', [line(NOON_MS, 'paid', { took: 5 })]);
+    const page = await open(t, `?topic=hinted&${PERIOD}`);
+    for (const [routes, view] of [
+      ['search', ''],
+      ['search', '&order=highest&sort=took'],
+      ['stats', '&show=statistics'],
+      ['patterns', '&show=patterns'],
+      ['trouble', ''],
+      [ALL, '&show=patterns'],
+    ]) {
+      await addHints(page, routes, CAVEATS);
+      await page.goto(`${api}/?topic=hinted&${PERIOD}${view}`);
+      await has(page, '#levels b', ['1 match']);
+      await has(
+        page,
+        '#log-hints p',
+        CAVEATS.map(({ detail }) => detail),
+      );
+      await page.unrouteAll({ behavior: 'wait' });
+    }
+    await search(page, 'paid');
+    await has(page, '#log-hints p', []);
+  });
+
+  it('shows no share for a group that has none', async (t) => {
+    await send('shares', ['service=web status=200', 'service=mail msg=sent']);
+    const page = await open(t, '?topic=shares&by=service&stat=share&share=status:>=500');
+    await addHints(page, 'stats', [], (answer) => ({
+      ...answer,
+      groups: answer.groups
+        .map((group) => (group.by[0] === 'mail' ? { ...group, share: undefined } : group))
+        .toSorted((one, other) => one.by[0].localeCompare(other.by[0])),
+    }));
+    await press(page, 'Statistics');
+    await has(page, '#statistics-rows :is(th, .number:nth-last-child(2))', ['mail', '–', 'web', '0%']);
+    await has(page, '#levels > span', ['web0%']);
+  });
+});
