@@ -10,13 +10,9 @@ const PARTS = /** @type {const} */ (['table', 'chart', 'rows', 'patterns', 'chan
 /** @type {Map<string, readonly SearchHint[]>} */
 const byPart = new Map();
 
-/** Hints that differ only in their numbers say the same. @param {SearchHint} hint */
+/** Answers cover different records, so the same hint may have another time or count. @param {SearchHint} hint */
 const keyOf = ({ code, detail }) =>
-  code === 'deleted-period'
-    ? code
-    : code === 'not-compared'
-      ? detail.replace(/(?<![\w.])\d[\d,]*/g, '')
-      : detail;
+  code === 'deleted-period' ? code : detail.replace(/^(?:At least )?[\d,]+ values? /, '');
 
 /** Replaces the hints of one part of the view. @param {(typeof PARTS)[number]} part @param {readonly SearchHint[]} hints */
 export function showHints(part, hints) {
@@ -31,7 +27,9 @@ export function clearHints(kept) {
 }
 
 function draw() {
-  const all = PARTS.flatMap((part) => byPart.get(part) ?? []);
+  // The hint of a comparison also says what a deletion means for new patterns.
+  const compared = byPart.get('changes')?.filter(({ code }) => code === 'deleted-period') ?? [];
+  const all = [...compared, ...PARTS.flatMap((part) => byPart.get(part) ?? [])];
   const once = all.filter((hint, at) => all.findIndex((other) => keyOf(other) === keyOf(hint)) === at);
   fill(byId('log-hints'), once.map(hintOf));
 }
