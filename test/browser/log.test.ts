@@ -346,7 +346,7 @@ describe('the log on the status page', () => {
     const row = page.locator('#topics tr', { hasText: '0: empty at 0 · 1: 0–1' });
     await row.getByText('retention.ms=86400000').waitFor();
     await producer.client.setGroupOffset('mail', 'orders', 1, { partition: 1 });
-    await page.getByText('orders: 1 (partition 1: 1)').waitFor();
+    await page.getByText('orders: 1 (partition 1: 1, partition 0: 0)').waitFor();
     await page.getByRole('link', { name: 'Logs' }).click();
     await page.getByText('Open a record by offset').press('Enter');
     await page.getByRole('spinbutton', { name: 'Partition' }).fill('1');

@@ -192,10 +192,11 @@ describe('what the Logs view says is true', () => {
   const ALL = 'search|counts|stats|patterns|changes|trouble';
 
   it('shades a deleted period, and does not call it empty', async (t) => {
+    await send('evicted', [line(NOON_MS, 'declined')]);
     await send('evicted', [line(DELETED.time, 'kept')]);
     const page = await open(t, `?topic=evicted&${PERIOD}`);
     await has(page, '#histogram .deleted, #deletion', []);
-    await addHints(page, ALL, [DELETED]);
+    await fetch(`${api}/api/v1/topics/evicted/records?below=1`, { method: 'DELETE' });
     await search(page, 'declined');
     const text = 'Lines of this period may have been deleted. None of the remaining records matches.';
     await has(page, '#log-no-match b:visible', [text]);
@@ -210,6 +211,8 @@ describe('what the Logs view says is true', () => {
     await has(page, '#statistics-note', [text]);
     await press(page, 'Patterns');
     await has(page, '#patterns-note', [text]);
+    await page.locator('#log-hints').getByText('not reported as new').waitFor();
+    assert.equal(await page.locator('#log-hints p').count(), 1);
   });
 
   it('shows the hints of each view beside its matches, once', async (t) => {
