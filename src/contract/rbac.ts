@@ -20,6 +20,15 @@ export const CLUSTER_NAME = /^[a-z\d]([a-z\d-]{0,61}[a-z\d])?$/;
 export const remoteTopicOf = (cluster: string): string => REMOTE_PREFIX + cluster;
 export const isRemoteTopic = (name: string): boolean => name.startsWith(REMOTE_PREFIX);
 
+/**
+ * Whether a topic holds pod logs that are stored by namespace, given its setting `budget.topic` and whether it has `budget.bytes`.
+ * Stored data: a user's topic from before 0.10.0 may have the name of a remote cluster's, so the name alone does not decide.
+ */
+export function holdsPodLogs(name: string, budgetTopic: unknown, hasBudget: boolean): boolean {
+  if (isRemoteTopic(name)) return Boolean(budgetTopic) || hasBudget;
+  return budgetTopic === PODS_TOPIC || (name === PODS_TOPIC && hasBudget);
+}
+
 /** Where a topic of pod logs belongs. */
 export interface PodPlace {
   /** The topic that all namespaces of its cluster share. */

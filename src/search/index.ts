@@ -12,6 +12,7 @@ export {
   type CursorScope,
   decodeCursor,
   encodeCursor,
+  isCursorOf,
   type Positions,
   topicTagOf,
 } from './protocol/cursor.ts';

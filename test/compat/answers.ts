@@ -14,6 +14,8 @@ export interface Answer {
   readonly outcome: string;
   /** The lines that a query finds, the rows that dlog prints, or the records that it stores. */
   readonly rows: readonly unknown[];
+  /** dlog search has said that it stopped at its default limit. With --plain, a match may have several rows. */
+  readonly isCut?: true;
 }
 
 /** These depend on the state of the index, or are advice. A cursor is opaque. */
@@ -31,9 +33,11 @@ export function rowsIn(text: string) {
   });
 }
 
+/** The queries are made of the lines in the default topic, which is listed first. */
 async function search(api: string, q: string): Promise<Answer> {
+  const [{ name }] = (await (await fetch(`${api}/api/v1/topics`)).json()).topics;
   const answer = await fetch(
-    `${api}/api/v1/search?${new URLSearchParams({ q, order: 'oldest', limit: '10000' })}`,
+    `${api}/api/v1/topics/${name}/search?${new URLSearchParams({ q, order: 'oldest', limit: '10000' })}`,
   );
   const rows = (await answer.text())
     .trimEnd()
@@ -90,9 +94,12 @@ async function produce(version: Version, { api, dataDir }: LoggerProcess, { args
   return { outcome, rows: stored.map(({ key, value, headers }) => ({ key, value, headers })) };
 }
 
-export function answerOf(version: Version, logger: LoggerProcess, input: Input): Promise<Answer> {
+export async function answerOf(version: Version, logger: LoggerProcess, input: Input): Promise<Answer> {
   if ('query' in input) return search(logger.api, input.query);
-  return 'file' in input ? produce(version, logger, input) : dlog(version, logger.api, input.args);
+  if ('file' in input) return produce(version, logger, input);
+  const notes: string[] = [];
+  const answer = await dlog(version, logger.api, input.args, (text) => notes.push(text));
+  return /stopped at the (newest|oldest) 100;/.test(notes.join()) ? { ...answer, isCut: true } : answer;
 }
 
 /** Shows the outcomes, the flags that are set, and the first row that differs. */

@@ -22,6 +22,7 @@ export const BREAKS: readonly Break[] = [
   { note: 'raiseFormat', lost: { packageParts: /^LogClient\.raiseFormat$/ } },
   { note: '`collector.image`', lost: { chartParts: /^values\.collector\.image\./ } },
   { note: 'OpenTelemetry Collector', lost: { packageParts: /^npm run test:opentelemetry$/ } },
+  { note: 'A search or Loki query without a topic', lost: {} },
   { note: 'restores the newest backup', lost: { variables: /DLOG_AUTO_RESTORE is "false"/ } },
 ];
 

@@ -209,7 +209,7 @@ export const ACCESS_MUTANTS = mutantsOf({
     "operator.endsWith('~')",
     namespaces,
   ],
-  'a word of a namespace pins its whole name': [QUERY, 'syntax.isWhole ?', 'true ?', namespaces],
+  'a namespace in upper case pins none': [QUERY, 'fold(syntax.text)', 'syntax.text', namespaces],
   'pasted text pins a namespace': [QUERY, 'readings.some', 'readings.every', namespaces],
   "a new team finds the old one's offsets by time": [
     LIMITED,

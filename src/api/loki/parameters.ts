@@ -7,6 +7,7 @@ import { type LogQuery, namespacesInLogql, parseLogql, type Steps, UNITS } from 
 import { parameter } from '../openapi.ts';
 import { noteForAudit } from '../request/audit.ts';
 import { hasBody, receiveBody } from '../request/body.ts';
+import { unnamed } from '../request/default-scope.ts';
 import { choiceOf, contentType, invalid, wholeNumber } from '../request/parameters.ts';
 import { listed, named, type Rule } from '../request/rule.ts';
 
@@ -22,7 +23,7 @@ const TENANT = 'x-scope-orgid';
 export const TENANT_PARAMETER = parameter(
   'header',
   'X-Scope-OrgID',
-  'The topic; without it, the default one. A query may also have a prefix with `*`, and several with `|` between them. A query without this header may have them in the URL, as `topic`',
+  'The topic. Without it, a push goes to the default topic, and a query covers the same topics as a search. A query may also have a prefix with `*`, and several with `|` between them. A query without this header may have them in the URL, as `topic`',
   { type: 'string' },
 );
 export const FORM = 'application/x-www-form-urlencoded';
@@ -58,13 +59,13 @@ export const QUERYING: Rule = {
   topics({ headers, method, query, routeOptions }, defaultTopic) {
     const given = query as Readonly<Record<string, string | string[]>>;
     // Debian's vmalert 1.79 cannot send a header, so `topic` in the URL can replace it.
-    const tenant =
-      headers[TENANT]?.toString() ?? given.topic?.toString().replaceAll(',', '|') ?? defaultTopic;
-    if (!/[|*]/.test(tenant)) return named(tenant);
+    const tenant = headers[TENANT]?.toString() ?? given.topic?.toString().replaceAll(',', '|');
+    if (tenant !== undefined && !/[|*]/.test(tenant)) return named(tenant);
     const names = routeOptions.url?.endsWith('/series') ? ['match[]', 'match'] : ['query'];
     // A form overrides the URL, and is read only after the check.
     const selectors = method === 'POST' ? [] : names.flatMap((name) => given[name] ?? []);
-    return { ...listed(tenant.split('|')), parse: async () => namespacesInLogql(selectors) };
+    const target = tenant === undefined ? unnamed(defaultTopic) : listed(tenant.split('|'));
+    return { ...target, parse: async () => namespacesInLogql(selectors) };
   },
 };
 

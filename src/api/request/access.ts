@@ -22,7 +22,8 @@ import {
   selects,
 } from '../../security/index.ts';
 import type { LoggerService, ServedTopic } from '../../service/index.ts';
-import { OPEN, type Rule, type Target } from './rule.ts';
+import { podLogsIn } from './default-scope.ts';
+import { named, OPEN, type Rule, type Target } from './rule.ts';
 
 /** Plugins serve these static files. */
 const FILES = /^\/(docs|page)(\/|$)/;
@@ -78,7 +79,8 @@ export function targetOf(request: FastifyRequest, { topics }: LoggerService): Ne
   return callers.get(request.raw.headers)?.need ?? { roles, ...topicsOf(request, topics.default.name) };
 }
 
-const grantedTo = ({ raw, server }: FastifyRequest): Permissions =>
+/** As `permissionsOf`, for a handler whose response does not depend on more than the names of its request. */
+export const grantedTo = ({ raw, server }: FastifyRequest): Permissions =>
   callers.get(raw.headers)?.permissions ?? Permissions[unguarded.has(server.server) ? 'ALL' : 'NONE'];
 
 /** What the token of a request allows, as far as its rule needs. */
@@ -114,6 +116,17 @@ export async function reviewAgain({ raw }: FastifyRequest, need: Need): Promise<
   const revocation = revocationOf(raw);
   if (revocation !== null) throw revocation;
 }
+
+/** Makes a request one for this topic alone. Rejects as the guard does. */
+export async function narrowTo(request: FastifyRequest, topic: string): Promise<void> {
+  const caller = callers.get(request.raw.headers);
+  if (caller === undefined) return;
+  caller.need = needFor(topic, caller.need);
+  caller.undecided = null;
+  await reviewAgain(request, caller.need);
+}
+
+const needFor = (topic: string, { roles }: Need): Need => ({ roles, ...named(topic) });
 
 /** Rejects with forbidden or access-unavailable unless the token covers a group and its topics, which only a handler can look up. */
 export async function requireGroup(
@@ -218,7 +231,7 @@ export function guard(
     const { headers, socket } = request.raw;
     const identity = authenticate(request.raw, rule, access);
     if (identity instanceof LoggerError) return done(identity);
-    const caller = { identity, request, need: targetOf(request, service) };
+    const caller = { identity, request, need: firstNeedOf(request, service) };
     callers.set(headers, caller);
     const admit = (): void => done(revocationOf(request.raw) ?? undefined);
     const wait = identity.prepare && inOrder(socket, prepare(caller, service));
@@ -230,6 +243,13 @@ export function guard(
       done,
     );
   });
+}
+
+/** In a log without pod logs, a search that names no topic needs no review of the other topics. */
+function firstNeedOf(request: FastifyRequest, service: LoggerService): Need & Target {
+  const [need, { topics }] = [targetOf(request, service), service];
+  if (need.fallback === undefined || topics.mayMiss({ name: ALL_TOPICS })) return need;
+  return podLogsIn(topics.all).length > 0 ? need : needFor(need.fallback, need);
 }
 
 function authenticate(
@@ -263,7 +283,9 @@ function prepare(caller: Caller, service: LoggerService): Promise<unknown> | nul
     if (service.topics.mayMiss({ name: ALL_TOPICS })) await service.cluster.caughtUp();
     // Both this call and the admission after it may look at thousands of topics.
     if (loopShare.spent()) await loopShare.turn();
-    await identity.prepare?.(caller.need);
+    // The review of the default topic must not wait behind those of thousands of namespaces.
+    const first = need.fallback && identity.prepare?.(needFor(need.fallback, need));
+    await Promise.all([first, identity.prepare?.(caller.need)]);
     if (loopShare.spent()) await loopShare.turn();
   });
 }

@@ -20,6 +20,8 @@ export interface Target extends Omit<Need, 'roles'> {
   readonly parse?: () => Promise<Need['admits']>;
   /** The request itself mentions none of these topics. */
   readonly isImplied?: true;
+  /** The only topic of the request if its caller reads no pod logs. See default-scope.ts. */
+  readonly fallback?: string;
 }
 
 export const named = (...names: string[]): Target => ({ names, patterns: [] });

@@ -17,7 +17,7 @@ import {
 import { SEARCH_TROUBLE, TROUBLE_PARAMETERS } from '../../contract/trouble.ts';
 import { json, type Operation, parameter, WAIT, whole } from '../openapi.ts';
 import { CONSISTENCY_PARAMETER } from '../routes/read-operations.ts';
-import { searched } from './scope.ts';
+import { aroundOffset, searched } from './scope.ts';
 
 const TEXT = { type: 'string' };
 const FLAG = { type: 'boolean', default: false };
@@ -71,7 +71,7 @@ const COMMON = [
   parameter(
     'query',
     'topic',
-    'Unless the path names one: topics, prefixes such as `app-*`, or `*` for all that the token may read',
+    'Unless the path names one: topics, prefixes such as `app-*`, or `*` for all that the token may read. The default is `*` if the token can read pod logs. Otherwise, and for the context of a record, it is the default topic',
     LIST,
   ),
   CONSISTENCY_PARAMETER,
@@ -279,6 +279,7 @@ export const CONTEXT = {
   operationId: 'searchContext',
   summary: 'Read the lines before and after a record that come from its source',
   ...READING,
+  rule: { ...READING.rule, topics: aroundOffset },
   parameters: [
     { ...parameter('query', 'offset', 'That of the record', ANY_OFFSET), required: true },
     parameter(

@@ -1,4 +1,4 @@
-// The topics that a search covers: that of its path, the default one, or those that the parameter `topic` selects. The token must be
+// The topics that a search covers: that of its path, those that the parameter `topic` selects, or the default scope. The token must be
 // allowed to read each topic that is named. A pattern leaves out the others, so it does not reveal that they exist.
 
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -9,7 +9,13 @@ import { remembered } from '../../lib/bounded-cache.ts';
 import { loopShare } from '../../lib/loop-share.ts';
 import { TOPIC_NAME } from '../../lib/text.ts';
 import { eachInSteps, inTurns } from '../../lib/turns.ts';
-import { type CursorScope, namespacesInQuery, type Positions, topicTagOf } from '../../search/index.ts';
+import {
+  type CursorScope,
+  isCursorOf,
+  namespacesInQuery,
+  type Positions,
+  topicTagOf,
+} from '../../search/index.ts';
 import { isPrefix, type Permissions, selects } from '../../security/index.ts';
 import {
   type LoggerService,
@@ -20,6 +26,8 @@ import {
 import { confirmLeadership } from '../leader/redirect.ts';
 import {
   callerOf,
+  grantedTo,
+  narrowTo,
   permissionsOf,
   reviewAgain,
   revocationOf,
@@ -29,6 +37,7 @@ import {
   undecidedOf,
 } from '../request/access.ts';
 import { noteForAudit } from '../request/audit.ts';
+import { podLogsIn, readsPodLogs, unnamed } from '../request/default-scope.ts';
 import { choiceOf, invalid } from '../request/parameters.ts';
 import { inPath, listed, type Rule, type Target, TOPICS_MAX } from '../request/rule.ts';
 import { CONSISTENCY } from '../routes/read-operations.ts';
@@ -63,9 +72,14 @@ export const listOf = (given: string | readonly string[]): string[] =>
 /** The topics of a search, for the rule of its route. */
 export const searched: Rule['topics'] = (request, defaultTopic) => {
   const { topic, q = '' } = request.query as Readonly<Record<string, string | string[]>>;
-  if (topic === undefined || 'topic' in (request.params as object)) return inPath(request, defaultTopic);
-  return { ...listed(listOf(topic)), parse: () => namespacesInQuery(String(q)) };
+  if ('topic' in (request.params as object)) return inPath(request, defaultTopic);
+  const target = topic === undefined ? unnamed(defaultTopic) : listed(listOf(topic));
+  return { ...target, parse: () => namespacesInQuery(String(q)) };
 };
+
+/** An offset belongs to one topic. As in a read, that is the default one unless the request names another. */
+export const aroundOffset: Rule['topics'] = (request, defaultTopic) =>
+  ('topic' in (request.query as object) ? searched : inPath)(request, defaultTopic);
 
 /** `field` is where the request has them. */
 function checkedPatterns(field: string, target: Target): string[] {
@@ -81,13 +95,19 @@ function checkedPatterns(field: string, target: Target): string[] {
 
 /** Rejects with invalid-request, unknown-topic, and as `confirmLeadership`. */
 export async function scopeOf(request: FastifyRequest, service: LoggerService): Promise<Scope> {
-  const { topic, consistency = 'committed' } = request.query as Readonly<Record<string, unknown>>;
+  const {
+    topic,
+    cursor = '',
+    consistency = 'committed',
+  } = request.query as Readonly<Record<string, unknown>>;
   if (topic !== undefined && 'topic' in (request.params as object))
     throw invalid('the path names a topic: use `topic` with /api/v1/search');
   const target = targetOf(request, service);
   const patterns = topic === undefined ? null : checkedPatterns('topic', target);
   if (choiceOf('consistency', String(consistency), CONSISTENCY) === 'linearizable')
     await confirmLeadership(service);
+  if (target.fallback !== undefined)
+    return await defaultScopeOf(request, service, String(request.headers['last-event-id'] || cursor));
   if (patterns !== null) await service.cluster.caughtUp();
   if (target.names.some((name) => service.topics.find({ name }) === undefined))
     await confirmLeadership(service);
@@ -96,6 +116,23 @@ export async function scopeOf(request: FastifyRequest, service: LoggerService): 
   // An answer says that it is complete, or that an event stream begins now.
   await service.cluster.caughtUp();
   return scopeOfTopic(one, request, service);
+}
+
+/** See default-scope.ts. A cursor keeps the scope of its first page, whatever topics and rights have been added since. */
+async function defaultScopeOf(request: FastifyRequest, service: LoggerService, cursor = ''): Promise<Scope> {
+  await service.cluster.caughtUp();
+  const { all, default: fallback } = service.topics;
+  const { patterns } = targetOf(request, service);
+  const coversAll =
+    podLogsIn(all).length > 0 &&
+    !isCursorOf({ topicId: fallback.topicId }, cursor) &&
+    (isCursorOf({ patterns }, cursor) ||
+      undecidedOf(request) !== null ||
+      readsPodLogs(grantedTo(request), all));
+  if (coversAll) return await firstSelectedBy(patterns, request, service);
+  noteForAudit(request, { topics: [fallback] });
+  await narrowTo(request, fallback.name);
+  return scopeOfTopic(fallback, request, service);
 }
 
 function scopeOfTopic(topic: ServedTopic, request: FastifyRequest, service: LoggerService): Scope {
@@ -113,6 +150,7 @@ function scopeOfTopic(topic: ServedTopic, request: FastifyRequest, service: Logg
 /** For Loki's API. Rejects with invalid-request, not-ready, and unknown-topic: an empty answer would hide the mistake, and silence alerts. */
 export async function scopeOfTenant(request: FastifyRequest, service: LoggerService): Promise<Scope> {
   const target = targetOf(request, service);
+  if (target.fallback !== undefined) return await defaultScopeOf(request, service);
   const isOne = target.names.length === 1 && target.patterns.length === 0;
   const patterns = isOne ? null : checkedPatterns('X-Scope-OrgID', target);
   await service.cluster.caughtUp();

@@ -199,8 +199,7 @@ async function printStored(view: View, pages: SearchPages, context: matching.Sea
   await view.print(rows.reverse());
   if (lacksEvents && !invocation.json)
     terminal.note('dlog: earlier Events are left out; the query stream:event shows them');
-  if (lines === count && tail === undefined && !invocation.json)
-    terminal.note('dlog: --since or --tail shows earlier lines');
+  if (lines === count && tail === undefined) terminal.note('dlog: --since or --tail shows earlier lines');
   return { ...result, printed: rows.length };
 }
 

@@ -1,8 +1,9 @@
 // What dlog search, stats, fields and patterns share: the query, its period, its pods and its topics.
 import { type Command, InvalidArgumentError, Option } from '@commander-js/extra-typings';
-import { ClientError, type TopicInfo } from '../../client/index.ts';
+import { ClientError } from '../../client/index.ts';
 import {
   CLUSTER_NAME,
+  holdsPodLogs,
   isRemoteTopic,
   PODS_TOPIC,
   REMOTE_TOPICS,
@@ -129,7 +130,10 @@ async function topicsOf(
   const shared = topics
     .filter(({ name }, at) => hasPods && (at === 0 || name === PODS_TOPIC))
     .map(({ name }) => name);
-  const isByNamespace = topics.some(isInPodsBudget);
+  const ofPods = topics.filter(({ name, settings }) =>
+    holdsPodLogs(name, settings['budget.topic'], 'budget.bytes' in settings),
+  );
+  const isByNamespace = ofPods.some(({ name }) => !isRemoteTopic(name));
   // The reader of a new namespace sees no topic yet.
   if (podNamespaces.length > 0 && (isByNamespace || topics.length === 0)) {
     const names = podNamespaces.map((one) => `${PODS_TOPIC}.${one}`);
@@ -138,18 +142,12 @@ async function topicsOf(
     // Prefixes, since such a topic comes and goes with its lines.
     return [...shared, ...names.map((name) => `${name}*`)];
   }
-  if (podNamespaces.length === 0 && topics.some(isInRemoteBudget))
+  // Without `*`, a logger of 0.11.0 would search only the default topic.
+  if (podNamespaces.length === 0 && ofPods.some(({ name }) => isRemoteTopic(name)))
     return behaviour.followsKubectl ? [ALL_PODS, REMOTE_TOPICS] : ['*'];
   if (isByNamespace) return [behaviour.followsKubectl ? ALL_PODS : '*'];
   return selectsPods && hasPods ? shared : undefined;
 }
-
-const isInPodsBudget = ({ name, settings }: TopicInfo): boolean =>
-  settings['budget.topic'] === PODS_TOPIC || (name === PODS_TOPIC && 'budget.bytes' in settings);
-
-/** Stored data: a user's topic from before 0.10.0 may have such a name, and must not change what a search covers by default. */
-const isInRemoteBudget = ({ name, settings }: TopicInfo): boolean =>
-  isRemoteTopic(name) && ('budget.topic' in settings || 'budget.bytes' in settings);
 
 /** The namespace may be misspelt, which only a search of the others shows. Rejects if the right is missing, which a prefix would hide. */
 async function explainUnlisted(context: CommandContext, name: string): Promise<void> {

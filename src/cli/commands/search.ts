@@ -1,7 +1,7 @@
 // dlog search: prints the records that match a query, page by page as the loggers find them, and perhaps follows the new ones.
 
 import { InvalidArgumentError, Option } from '@commander-js/extra-typings';
-import type { SearchOptions as ClientSearch, FoundRecord, SearchPage } from '../../client/index.ts';
+import type { SearchOptions as ClientSearch, FoundRecord } from '../../client/index.ts';
 import type { SearchHint } from '../../contract/search.ts';
 import { SEARCH_PARAMETERS, SEARCH_SORTS } from '../../contract/search.ts';
 import { notEmpty, wholeNumber } from '../../lib/option-values.ts';
@@ -57,11 +57,11 @@ const searchCommand = (dlog: Parent) =>
   withMatchOptions(dlog.command('search'))
     .summary('find records by their content')
     .description(
-      'Prints the newest 100 matching records, newest first. Queries use Lucene syntax: words, phrases in quotes, field:value, ranges, AND, OR, NOT, wildcards and /regular expressions/. -n NAME searches the pod logs of that namespace. On a terminal, each row shows the time, the level, and either the pod and its log line or the service and its message. In a pipe, each row is a JSON object.',
+      'Prints the matching records, newest first: 100 on a terminal, and all of them in a pipe. Queries use Lucene syntax: words, phrases in quotes, field:value, ranges, AND, OR, NOT, wildcards and /regular expressions/. -n NAME searches the pod logs of that namespace. On a terminal, each row shows the time, the level, and either the pod and its log line or the service and its message. In a pipe, each row is a JSON object.',
     )
     .option(
       '-n, --last <n>',
-      'number of matches to print (default: 100, or 10 with --follow)',
+      'number of matches to print (default: 100 on a terminal and all in a pipe; always 100 with -A, -B, -C, --highest or --lowest, and 10 with --follow)',
       wholeNumber(0, 999_999_999),
     )
     .addOption(new Option('--all', 'print all matches').conflicts('last'))
@@ -164,7 +164,7 @@ function check({ options, global }: Given<SearchOptions>): string | null {
 
 async function search(context: SearchContext<SearchOptions>): Promise<void> {
   const { options, afterC: word } = context.invocation;
-  const { format, follow, plain, highest, lowest, last: limit = DEFAULT_MATCHES } = options;
+  const { format, follow, plain, highest, lowest, last } = options;
   if (word !== undefined && context.typed.at > 0)
     await refuseContainer(context, word, `here -c counts: write --count, or dlog logs -c ${word}`);
   if (options.count) return await count(context);
@@ -173,9 +173,13 @@ async function search(context: SearchContext<SearchOptions>): Promise<void> {
     ? { ...context, matches: { ...context.matches, fields: true } }
     : context;
   if ((highest ?? lowest) !== undefined)
-    return await printTop(searched, { highest, lowest, limit }, ({ records, unit }) =>
-      printerFor(context, { ...form, unit })(records),
-    );
+    return await printTop(searched, { highest, lowest, limit: last ?? DEFAULT_MATCHES }, async (top) => {
+      await printerFor(context, { ...form, unit: top.unit })(top.records);
+      if (last === undefined && top.records.length === DEFAULT_MATCHES && top.measured > DEFAULT_MATCHES)
+        context.terminal.note(
+          `dlog: these are ${DEFAULT_MATCHES} of ${grouped(top.measured)} matches; -n prints more`,
+        );
+    });
   await (follow ? printAndFollow : printMatches)(printerFor(context, form), searched);
 }
 
@@ -194,15 +198,17 @@ export function printerFor({ invocation, terminal }: SearchContext, own: Partial
 
 async function printMatches(print: Print, context: SearchContext<SearchOptions>): Promise<void> {
   const { invocation, terminal } = context;
-  const { all, last = DEFAULT_MATCHES, oldestFirst, sort } = invocation.options;
+  const { all, last, oldestFirst, sort } = invocation.options;
   if (last === 0) return;
   const around = aroundOf(invocation.options);
   const places: Place[] = [];
   let found = 0;
   let isComplete = false;
-  let hints: SearchPage['hints'];
+  let hints: readonly SearchHint[] = [];
   const order = oldestFirst ? 'oldest' : 'newest';
-  const limit = all ? Number.POSITIVE_INFINITY : last;
+  // Matches with context are held until the search ends, so they need a limit in a pipe too.
+  const isUnlimited = all || (!terminal.isScreen && around === null);
+  const limit = last ?? (isUnlimited ? Number.POSITIVE_INFINITY : DEFAULT_MATCHES);
   const pages = new SearchPages(context);
   for await (const page of pages.read({ limit, order, sort })) {
     const { records } = page;
@@ -211,17 +217,18 @@ async function printMatches(print: Print, context: SearchContext<SearchOptions>)
       places.push(
         ...records.map(({ topic, partition, offset }) => ({ partition, offset, ...(topic && { topic }) })),
       );
+    // A hint beside matches may come with only one of the pages.
+    const earlier = found > 0 ? hints : [];
+    hints = [...new Map([...earlier, ...(page.hints ?? [])].map((hint) => [hint.detail, hint])).values()];
     found += records.length;
     isComplete = page.complete;
-    hints = page.hints;
   }
   // The lines around a match read from top to bottom, so the matches do too.
   if (around !== null) await printInContext(oldestFirst ? places : places.reverse(), around, print, context);
   if (found === 0) pages.requireEnd();
-  if (invocation.json) return;
-  if (!isComplete && found >= limit)
+  if (!isComplete && found >= limit && (last === undefined || !invocation.json))
     terminal.note(`dlog: stopped at the ${order} ${grouped(found)}; -n or --all looks for more`);
-  if (found === 0) await noteNoMatch(context, { complete: pages.isComplete, hints });
+  if (found === 0 && !invocation.json) await noteNoMatch(context, { complete: pages.isComplete, hints });
   else noteHints(context, hints);
 }
 
@@ -242,6 +249,10 @@ async function printAndFollow(print: Print, context: SearchContext<SearchOptions
     cursor = page.follow;
   }
   await print(held.slice(0, count).reverse());
+  if (held.length >= count && count < (last ?? 0))
+    context.terminal.note(
+      `dlog: --follow begins with at most ${grouped(count)} earlier matches; --all or --since without -n prints all`,
+    );
   await printNew({ cursor }, print, context);
 }
 

@@ -287,7 +287,7 @@ function notesOf(
 
 async function fields(context: SearchContext<OptionsOf<typeof fieldsCommand>>): Promise<void> {
   const { client, invocation, terminal } = context;
-  const { all, limit } = invocation.options;
+  const { all, limit = SEARCH_PARAMETERS.fields.default } = invocation.options;
   const sample = all ? undefined : FIELD_SAMPLE;
   const found = await countToEnd(
     context,
@@ -313,5 +313,7 @@ async function fields(context: SearchContext<OptionsOf<typeof fieldsCommand>>): 
     if (!found.exact) terminal.note('dlog: there are too many different names, so rare fields are left out');
     noteHints(context, found.hints);
   }
+  if (invocation.options.limit === undefined && found.fields.length === limit)
+    terminal.note(`dlog: stopped at the ${grouped(limit)} most frequent fields; --limit looks for more`);
   if (!isSample) requireComplete(found);
 }

@@ -41,10 +41,12 @@ export const INSTRUCTIONS_MAX = 2000;
 
 const PLACEHOLDER = '\ufffd';
 
+/** A term must match the whole value of these fields, because a part of a name is another name: shop is not shop-staging. */
+const NAME_FIELDS: readonly Term['field'][] = ['level', 'service', 'namespace', 'cluster'];
+
 /** Throws LoggerError: invalid-query. */
 export function valueTestOf(term: Term): ValueTest {
-  // A part of a name is another name: checkout is not checkout-v2.
-  const isName = term.field === 'level' || term.field === 'service';
+  const isName = NAME_FIELDS.includes(term.field);
   switch (term.kind) {
     case 'text':
       if (term.field === null && term.origin !== undefined && !term.isWhole)

@@ -120,10 +120,15 @@ function positionsOf(
   };
 }
 
+export function isCursorOf(scope: CursorScope, text: string): boolean {
+  const [, order = '', check, rest = ''] = CURSOR.exec(text) ?? [];
+  return check === checkOf(scope, order + rest);
+}
+
 /** Throws LoggerError: invalid-request. */
 export function decodeCursor(scope: CursorScope, text: string): Cursor {
-  const [, order = '', check, rest = '', start = '', topics = '', sortKey] = CURSOR.exec(text) ?? [];
-  if (check !== checkOf(scope, order + rest) || !numbersIn(rest).every(Number.isSafeInteger))
+  const [, order = '', , rest = '', start = '', topics = '', sortKey] = CURSOR.exec(text) ?? [];
+  if (!isCursorOf(scope, text) || !numbersIn(rest).every(Number.isSafeInteger))
     throw new LoggerError('invalid-request', 'the cursor is damaged, or is not from a search of this topic');
   const [sinceMs = 0, until = OPEN, ...afterPeriod] = numbersIn(start);
   const parts = topics.split('_').slice(1).map(numbersIn);

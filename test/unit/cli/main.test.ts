@@ -49,6 +49,7 @@ test('a closed output pipe: exit code 0 for a read and 75 for a write', async (t
     return { code, errors };
   };
   assert.deepEqual(await ends(['tail', '--from', 'earliest'], ''), { code: 0, errors: '' });
+  assert.deepEqual(await ends(['search', '--json'], ''), { code: 0, errors: '' });
   const { code, errors } = await ends(['produce', '--json'], 'x\n'.repeat(10_000));
   assert.equal(code, 75);
   assert.match(errors, /"code":"file-error".*EPIPE/);

@@ -9,7 +9,10 @@ const ALL = ['shop', 'shop-2', 'bank'];
 test('the namespaces of a query', () => {
   const cases = {
     'namespace:="shop"': ['shop'],
-    'namespace:Shop panic': ['shop', 'shop-2'],
+    'namespace:Shop panic': ['shop'],
+    'namespace:shop-2': ['shop-2'],
+    'namespace:shop*': ALL,
+    'namespace=shop': ALL,
     'connected to node:6379 namespace:bank': ['bank'],
     'panic namespace:bank pod:web': ['bank'],
     '(moved namespace:shop away) AND (namespace:="bank")': ['bank'],

@@ -68,8 +68,8 @@ beforeEach(() => failOn(/^$/));
 test('a query that pins namespaces has only those reviewed, and loses no line by that', async () => {
   for (const [q, asked] of [
     ['namespace:="shop" line', ['shop']],
-    ['namespace:SHOP', ['shop', 'shop-eu']],
-    ['namespace:(bank OR eu) AND pod:web', ['bank', 'shop-eu']],
+    ['namespace:SHOP', ['shop']],
+    ['namespace:(bank OR shop-eu) AND pod:web', ['bank', 'shop-eu']],
     ['namespace:bank OR line', NAMESPACES],
     ['NOT namespace:bank', NAMESPACES],
     ['namespace:sh*', NAMESPACES],
