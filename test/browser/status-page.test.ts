@@ -271,7 +271,7 @@ describe('the status page', () => {
     t.after(() => page.context().close());
     const reads: string[] = [];
     page.on('request', (request) => {
-      if (request.url().includes('/search')) reads.push(request.headers().authorization ?? '');
+      if (request.url().includes('/api/v1/search')) reads.push(request.headers().authorization ?? '');
     });
     const enter = async (text: string): Promise<void> => {
       await page.getByLabel('Token', { exact: true }).fill(text);
