@@ -35,7 +35,7 @@ test('the index of the last release contradicts no query and no value of a sourc
   assert.ok(queries.length > 100);
   for (const text of queries) one.check(queryOf(text), text);
   for (const field of SOURCE_NAMES) one.checkField(field);
-  assert.equal(one.check(queryOf('cluster:="pg-main"')), 0, 'no record must be read');
+  assert.equal(one.check(queryOf('cluster:="pg-main"')), 1, "only a line's own field must be read");
 });
 
 test("its summary answers for a name unless a line's own field counts", async () => {
@@ -82,6 +82,9 @@ for (const place of ['on the volume', 'in the bucket'])
     await logger.upload();
     const found = await logger
       .restart()
-      .search({ query: 'paid', output: { kind: 'counts', buckets: 1, span: [] } });
+      .search({
+        query: 'paid',
+        output: { kind: 'counts', by: { field: 'pod', limit: 9 }, buckets: 1, span: [] },
+      });
     assert.partialDeepStrictEqual(found, { matches: 50, readBytes: 0 });
   });

@@ -2,7 +2,7 @@
 // rule changes only what it was meant to change. SEED gives other variations.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { correctedOf, embeddedOf, readerOf } from '../../src/search/fields/entry.ts';
+import { addedNamesOf, readerOf } from '../../src/search/fields/entry.ts';
 import { entryOf } from '../../src/search/fields/parse.ts';
 import { Random, SEED } from '../support/random.ts';
 import { lastRelease } from '../support/releases.ts';
@@ -11,14 +11,13 @@ import { type Sample, samplesOf } from './parser/samples.ts';
 
 const RECORD_MS = Date.UTC(2026, 0, 31, 12);
 const REPORTED_MAX = 30;
-const TODAY = { entryOf, correctedOf, embeddedOf, readerOf };
+const TODAY = { entryOf, addedNamesOf, readerOf };
 const samples = await samplesOf(new Random(SEED));
 
 /** The values of each field, as a query sees them. */
 function fieldsOf(parser, line: string): Map<string, readonly string[]> {
   const entry = parser.entryOf(line, RECORD_MS);
-  const added = [...parser.embeddedOf(entry).names, ...parser.correctedOf(entry).names];
-  const names = new Set(['level', 'service', 'message', ...entry.names, ...added]);
+  const names = new Set(['level', 'service', 'message', ...entry.names, ...parser.addedNamesOf(entry)]);
   return new Map([
     ...[...names].map((name) => [name, parser.readerOf(name)(entry)] as const),
     ['@time', [String(entry.timeMs)]],
@@ -57,6 +56,7 @@ test(`today's parser differs from the last release's only in reviewed ways, with
   const former = {
     ...(await released.import('search/fields/parse.ts')),
     ...(await released.import('search/fields/entry.ts')),
+    addedNamesOf: (entry) => [...former.embeddedOf(entry).names, ...former.correctedOf(entry).names],
   };
   const differences = samples.flatMap((sample) => differencesIn(sample, former));
   const kinds = Object.entries(KINDS);

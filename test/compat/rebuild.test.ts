@@ -14,9 +14,11 @@ import {
   clockOf,
   filesOf,
   LAST,
+  MARKED,
   MINUTE_MS,
   memberOf,
   ROWS,
+  TOTAL,
   topicOf,
 } from './rebuild/members.ts';
 import { RECORDED } from './recorded-index.ts';
@@ -35,11 +37,32 @@ for (const name of Object.keys(RECORDED))
     for (const next of [LAST, undefined]) {
       await logger.start(next);
       await logger.engine.rebuilder?.update(logger.updateOf());
-      assert.deepEqual(await logger.check(), []);
+      assert.deepEqual(await logger.check(), next ? MARKED : []);
     }
     assert.equal(await logger.outdated(), 0);
     assert.deepEqual(filesOf(logger), rebuilt);
   });
+
+test("the last release's blocks and objects are rebuilt once, also through a rollback", async (t) => {
+  clockOf(t);
+  using leader = memberOf(topicOf());
+  await leader.start(LAST);
+  await leader.lead();
+  await leader.start();
+  assert.deepEqual(await leader.check(), AFFECTED);
+  await leader.rebuild();
+  await leader.lead();
+  await leader.lead();
+  assert.equal(await leader.outdated(), 0);
+  const rebuilt = filesOf(leader);
+  for (const next of [LAST, undefined]) {
+    await leader.start(next);
+    await leader.lead();
+    assert.deepEqual(await leader.check(), next ? MARKED : []);
+  }
+  assert.equal(await leader.outdated(), 0);
+  assert.deepEqual(filesOf(leader), rebuilt);
+});
 
 test('the newest block comes first, and a restart continues with the rest', async (t) => {
   const topic = topicOf();
@@ -84,7 +107,7 @@ for (const [kind, output] of Object.entries({ counts: COUNT, rows: rows(ROWS) })
     assert.deepEqual([during.hits, during.buckets], [after.hits, after.buckets]);
   });
 
-test('the histogram of levels is exact while the bucket with the records of outdated blocks is down', async (t) => {
+test('words are counted while the bucket with the records of outdated blocks is down', async (t) => {
   const topic = topicOf();
   using logger = memberOf(topic);
   logger.inherit('0.9.0');
@@ -93,8 +116,8 @@ test('the histogram of levels is exact while the bucket with the records of outd
   t.mock.method(topic, 'read', () => Promise.reject(new LoggerError('bucket-unavailable')));
   await logger.rebuild();
   assert.ok((await logger.outdated()) > 0);
-  const { buckets } = await logger.search({ query: '', output: COUNT });
-  assert.deepEqual({ ...buckets[0].counts }, { info: ROWS / 2, error: ROWS / 6, fatal: ROWS / 6 });
+  assert.equal((await logger.search({ query: 'paid', output: TOTAL })).matches, ROWS / 3);
+  await assert.rejects(logger.search({ query: '', output: COUNT }), { code: 'bucket-unavailable' });
 });
 
 for (const [name, change] of Object.entries({
@@ -214,7 +237,7 @@ for (const name of Object.keys(RECORDED))
     for (const next of [LAST, undefined, LAST, undefined]) {
       await leader.start(next);
       await leader.lead();
-      assert.deepEqual(await leader.check(), []);
+      assert.deepEqual(await leader.check(), next ? MARKED : []);
     }
     assert.deepEqual(
       mock.calls.filter(({ arguments: [, , bytes] }) => bytes !== null),

@@ -9,6 +9,7 @@ import { NO, spread, UNSURE, YES } from '../../src/search/filter/match-mask.ts';
 import { queryOf } from '../../src/search/filter/query.ts';
 import { BlockWriter } from '../../src/search/indexer/block-writer.ts';
 import { Records } from '../../src/search/records/records.ts';
+import { FAILURES_WITH_VALUES, MEASUREMENT_LINES } from '../support/level-lines.ts';
 import { lastRelease } from '../support/releases.ts';
 import { indexed } from '../support/search-block.ts';
 import {
@@ -20,6 +21,7 @@ import {
   START_MS,
   sizes,
 } from '../support/search-model.ts';
+import { TRACED_LINES } from '../support/traced-lines.ts';
 import { blocksBy, inputsOf, opened, RECORDED } from './recorded-index.ts';
 
 const MODULES = [
@@ -30,6 +32,7 @@ const MODULES = [
   'fields/parse',
   'fields/entry',
   'summaries/coded',
+  'summaries/summary',
 ];
 const last = await lastRelease();
 const former = {};
@@ -67,7 +70,14 @@ function checkAfterRollback(path, lines, queries): void {
     for (const [row, entry] of entries.entries())
       assert.ok([matches(entry) ? YES : NO, UNSURE].includes(mask[row]), `${text} on ${lines[row]}`);
   }
-  for (const field of ['level', 'service', 'v', 'city']) {
+  const summary = former.Summary.of(block);
+  for (const field of ['level', 'service']) {
+    const { codes, values } = summary.coded(field) ?? {};
+    if (values === undefined) continue;
+    const known = new Set(codes === null ? [null] : Array.from(codes, (code) => values[code]));
+    assert.deepEqual(known, new Set(entries.map((entry) => entry[field])), `${field} of the summary`);
+  }
+  for (const field of ['level', 'service', 'v', 'city', 'item', 'user', 'id']) {
     const { codes, values } = former.codedOf(block, field);
     for (const [row, entry] of entries.entries()) {
       const value = values[codes?.[row] ?? 0];
@@ -81,6 +91,22 @@ function checkAfterRollback(path, lines, queries): void {
   }
 }
 
+/** The two parsers differ in some of these, or store them differently. */
+const REREAD_LINES = [
+  ...Object.keys(TRACED_LINES),
+  ...FAILURES_WITH_VALUES.slice(0, 10),
+  ...MEASUREMENT_LINES.slice(0, 3),
+  'QuorumError: 1 of 3 (DEBUG)',
+  'saved order 17 (qty=1, item=Shirt - Blue)',
+  '[item=Shirt - Blue] saved, too',
+  'stored Order(node=x, city=oslo) service=cart, id=1, id=2',
+];
+const REREAD_QUERIES = [
+  ...['level:error', 'level:debug', 'level:*', 'error', 'debug', 'service:cart', 'service:*', 'node:x'],
+  ...['item:=Shirt', 'item:Blue', 'user:*', 'user:="%d"', 'items:d', 'city:=oslo', 'id:=1', 'oslo'],
+  ...['/^oslo$/', String.raw`/^oslo\)$/`, '/^%d$/', '/^cart$/', '/^1$/'],
+];
+
 for (const [name, versions] of Object.entries({
   'the last release has written': { writtenBy: former },
   'this version has written': {},
@@ -89,7 +115,7 @@ for (const [name, versions] of Object.entries({
     writtenBy: former,
     joinedBy: { BlockWriter, Records },
   },
-}))
+})) {
   test(`both versions agree with a block that ${name}`, () =>
     fc.assert(
       fc.asyncProperty(
@@ -105,6 +131,38 @@ for (const [name, versions] of Object.entries({
       ),
       RUNS,
     ));
+
+  // Another line could supply a word or a mark that the block must have, so each also gets a block with only plain lines.
+  test(`both versions keep their own reading of a line in a block that ${name}`, async () => {
+    for (const lines of [REREAD_LINES, ...REREAD_LINES.map((one) => ['plain', one, 'plain'])]) {
+      using one = await indexed(inputsOf(lines), { ...versions, joinedRows: 2 });
+      check(one, REREAD_QUERIES, ['level', 'service', 'item', 'user', 'city', 'node']);
+      checkAfterRollback(one.block.head.path, lines, REREAD_QUERIES);
+    }
+  });
+}
+
+test('the marks for the last release cost this version no read', async () => {
+  using one = await indexed(inputsOf(REREAD_LINES), { joinedRows: 12 });
+  for (const text of ['level:error', 'user:*', 'item:Blue'])
+    assert.equal(one.check(queryOf(text), text), 0, text);
+});
+
+test('an outdated block answers words and sources, and the records decide every other field', async () => {
+  const kubernetes = { namespace_name: 'shop', pod_name: 'web-1' };
+  const lines = ['INFO paid n=1', 'sent'].map((log) => JSON.stringify({ log, kubernetes }));
+  using one = await indexed(inputsOf(lines), { writtenBy: former });
+  const expected = {
+    paid: 0,
+    'pod:web-1': 0,
+    'NOT cluster:*': 0,
+    'city:oslo': 0,
+    'n:>0': 2,
+    'level:info': 2,
+  };
+  for (const [text, unsure] of Object.entries(expected))
+    assert.equal(one.check(queryOf(text), text), unsure, text);
+});
 
 for (const [writer, { blocks }] of Object.entries(RECORDED)) {
   // The joined ones were made of the blocks of 0.11.0, as after a rollback.
@@ -143,58 +201,18 @@ test('a block of 0.10.0 is right about the lines that its parser read differentl
   }
 });
 
-test('in a block of 0.8.0, only the lines with JSON and the name of the field are read', async () => {
-  using one = await opened(blocksBy('0.8.0', 'embedded')[0]);
-  const unsure = ['status:503', 'status:404', 'user:*', 'level:info', 'served'].map((text) =>
-    one.check(queryOf(text), text),
-  );
-  assert.deepEqual(unsure, [1, 0, 0, 0, 0]);
-});
+const LEVEL_QUERIES = ['level:error', 'level:*', 'NOT level:<warn', 'error', 'fatal', 'error AND NOT paid'];
 
-test('in a block of 0.9.0, only the lines that a correction may change are read', async () => {
-  using one = await opened(blocksBy('0.9.0', 'corrected')[0]);
-  const expected = {
-    'n:>0': 1,
-    'id:7': 1,
-    'city:*': 0,
-    'level:>=error': 0,
-    debug: 0,
-    paid: 0,
-    'pod:a': 0,
-    'service:=cart': 1,
-  };
-  for (const [text, unsure] of Object.entries(expected))
-    assert.equal(one.check(queryOf(text), text), unsure, text);
-});
-
-const LEVEL_QUERIES = ['level:error', 'level:*', 'NOT level:<warn', 'error', 'error AND NOT paid'];
-
-test('a block of 0.9.0 gives the level of each failure, except behind the name of a container, or if a placeholder hides its class', async () => {
-  const unknown = [];
-  for (const recorded of blocksBy('0.9.0', 'failures')) {
-    const [line] = recorded.lines;
-    using one = await opened(recorded);
-    assert.ok(one.block.columnsOf('message')[0].layout.hasPlaceholders);
-    for (const text of LEVEL_QUERIES) one.check(queryOf(text), text);
-    if (one.checkField('level') > 0) unknown.push(line.split(': ')[0]);
-  }
-  assert.deepEqual(unknown, ['web-1  | KeyError', 'com.amazonaws.services.s3.model.AmazonS3Exception']);
-});
-
-test('a block of 0.10.0 gives no wrong level where placeholders hide a value, and knows the errors of PHP', async () => {
-  for (const recorded of blocksBy('0.10.0', 'levels')) {
-    const [line] = recorded.lines;
-    using one = await opened(recorded);
-    assert.ok(one.block.columnsOf('message')[0].layout.hasPlaceholders);
-    for (const text of [...LEVEL_QUERIES, 'fatal']) one.check(queryOf(text), text);
-    const unknown = one.checkField('level');
-    if (line.includes('PHP Fatal')) assert.equal(unknown, 0, line);
-  }
-});
-
-test('a block of 0.9.0 gives no wrong level to a failure that is changed at random', async () => {
-  for (const recorded of blocksBy('0.9.0', 'changedFailures')) {
-    using one = await opened(recorded);
-    check(one, LEVEL_QUERIES, ['level']);
-  }
-});
+for (const [writer, set] of [
+  ['0.8.0', 'embedded'],
+  ['0.9.0', 'corrected'],
+  ['0.9.0', 'failures'],
+  ['0.9.0', 'changedFailures'],
+  ['0.10.0', 'levels'],
+])
+  test(`the blocks "${set}" of ${writer} give no wrong field or level`, async () => {
+    for (const recorded of blocksBy(writer, set)) {
+      using one = await opened(recorded);
+      check(one, [...LEVEL_QUERIES, 'status:503', 'n:>0', 'id:7', 'service:=cart'], ['level', 'service']);
+    }
+  });

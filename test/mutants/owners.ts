@@ -14,7 +14,6 @@ const withoutEach = (file: string, test: string, parts: readonly string[], const
 
 // biome-ignore-start lint/suspicious/noTemplateCurlyInString: these are texts of the source.
 export const OWNER_MUTANTS = {
-  ...without('search/blocks/outdated.ts', 'search/corrected', '`${fix} ${field}`', ['fix', 'field']),
   ...withoutEach('api/search/paused.ts', 'api/search-long', [
     'scope.caller',
     'scope.sinceMsOf(name)',

@@ -11,12 +11,7 @@ const groups = unit('search/named-groups');
 
 export const PARSER_MUTANTS = mutantsOf({
   'parser: a value keeps the space before a bracket': [PAIRS, '.trimEnd()', '', compared],
-  'parser: a value takes the rest of a prefix': [
-    PAIRS,
-    ': withoutRemark(value, line, bracket)',
-    ': value',
-    compared,
-  ],
+  'parser: a value takes the rest of a prefix': [PAIRS, ': withoutRequest(value)', ': value', compared],
   'parser: the pairs of a long line keep their commas': [PAIRS, 'keys < FIELDS_MAX', 'keys < 256', corrected],
   'parser: a measurement is an error': [
     FAILURES,
@@ -26,21 +21,21 @@ export const PARSER_MUTANTS = mutantsOf({
   ],
   'parser: an exception with a key is a measurement': [FAILURES, `(?!\${BUILT_IN}:)`, '', compared],
   "parser: PHP-FPM hides a worker's level": [
-    'src/search/fields/revised.ts',
+    'src/search/fields/inferred-level.ts',
     'if (inner !== null)',
     'if (false)',
     compared,
   ],
-  'parser: a corrected field loses its column': [
-    WRITER,
-    "return 'replacing'",
-    "return 'corrected'",
+  'parser: the frames of a trace give pairs': [
+    'src/search/fields/layers.ts',
+    'if (frames.length === 0)',
+    'if (true)',
     corrected,
   ],
   'parser: a pair without a column slows down the others': [
-    'src/search/blocks/outdated.ts',
-    '!block.mayLackCorrected(field)',
-    'false',
+    'src/search/blocks/block.ts',
+    'hashOfEmbedded(field)).parts?.length === 0',
+    'hashOfEmbedded(field)).parts?.length === -1',
     corrected,
   ],
   'parser: a pair without a column is not found by its parent': [

@@ -2,15 +2,15 @@
 import { mutantsOf, unit } from './faults.ts';
 
 const ARCHIVER = 'src/search/indexer/archiver.ts';
-const OUTDATED = 'src/search/blocks/outdated.ts';
-const LEVELS = 'src/search/blocks/outdated-levels.ts';
+const BLOCK = 'src/search/blocks/block.ts';
+const ROLLBACK = 'src/search/indexer/rollback.ts';
 const versions = { tests: ['test/compat/revisions.test.ts'] };
 const rebuild = { tests: ['test/compat/rebuild.test.ts'] };
 
 export const REVISION_MUTANTS = mutantsOf({
-  'an outdated block rules out what a fix adds': [
-    OUTDATED,
-    'block.revision >= REVISIONS[fix] && ',
+  'an outdated block answers for a field': [
+    BLOCK,
+    'if (isOutdated(this.head)) return this.lacking();',
     '',
     versions,
   ],
@@ -21,53 +21,23 @@ export const REVISION_MUTANTS = mutantsOf({
     versions,
   ],
   'an outdated block lacks the word of a corrected level': [
-    'src/search/blocks/block.ts',
+    BLOCK,
     'mayLack && found.pages === 0',
     'false',
     versions,
   ],
-  'a placeholder hides an exception in an outdated block': [
-    LEVELS,
-    '.some(isHidden)',
-    '.every(() => false)',
-    versions,
-  ],
-  'an outdated block gives a level to a line of logfmt': [LEVELS, 'isPlain[row] === 1', 'true', versions],
-  'an outdated block misses a level behind an escape sequence': [
-    LEVELS,
-    'if (mayHideLevel(former, message))',
-    'if (false)',
-    versions,
-  ],
-  'an outdated block takes a measurement for an error': [
-    LEVELS,
-    'mayHideMeasurement(message)',
-    'false',
-    versions,
-  ],
-  "an outdated block misses a worker's level": [LEVELS, 'WORKER_WORDS.some(isInBlock)', 'false', versions],
-  "an outdated block misses a worker's level after its time": [
-    LEVELS,
-    '!PHP_ERROR.test(inner)',
-    'false',
-    versions,
-  ],
-  'an outdated block keeps the punctuation of a service': [
-    OUTDATED,
-    'PUNCTUATED_SERVICE).size === 0',
-    'PUNCTUATED_SERVICE).size >= 0',
+  'the last release trusts a pair': [ROLLBACK, 'this.#fields[row] = OVERFLOW;', '', versions],
+  'the last release trusts a level': [ROLLBACK, 'this.#recognized[row] = OVERFLOW;', '', versions],
+  'a join loses the marks for the last release': [
+    'src/search/indexer/block-writer.ts',
+    'this.#rollback.addBlock(block, firstRow);',
+    '',
     versions,
   ],
   'an exception overrules the level before it': [
     'src/search/fields/failures.ts',
     ' && found.at >= (exception as string).length',
     '',
-    unit('search/corrected'),
-  ],
-  'a stream of the summary has several corrected levels': [
-    'src/search/indexer/fields-writer.ts',
-    " || role === 'revised') keys",
-    ') keys',
     unit('search/corrected'),
   ],
   'a rebuild brings back an erased block': [

@@ -23,14 +23,25 @@ export const MEASUREMENT_LINES = [
   'PositionError: .5',
   'TimeoutError: 3, ReadError: 0',
   'ReadError: 17, WriteError: 0',
-  'ChecksumError: 3 of 1000 (0.3%)',
+  'ChecksumError: 3/1000 (0.3%)',
+  'ValError: 0.3, split=test',
+  'DriftError: 0.3 m/s max=5',
+  'TrainError: NaN',
   'tests.Failed: 3, Passed: 5',
-  'DisplayError: off',
   'DisplayError: false, Verbose: true',
 ];
 
 /** Failures whose message begins like such a value. */
 export const FAILURES_WITH_VALUES = [
+  'PaymentDeclinedError: 19.99 for order 17',
+  'PaymentDeclinedError: 19.99 for order=17',
+  'PaymentDeclinedError: 19.99 (order 17)',
+  'PaymentDeclinedError: 19.99, reason: card declined',
+  'QuorumError: 1 of 3',
+  'IllegalStateException: disabled',
+  'IllegalStateException: disabled, retry=false',
+  'FeatureError: off',
+  'FeatureError: disabled, id=3',
   'KeyError: 0',
   'AssertionError: 12',
   'Exception: 42',

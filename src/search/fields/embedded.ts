@@ -1,7 +1,7 @@
 // The members of JSON objects within a line of text, as in `info: served {"status":503}`.
 //
 // These *embedded* fields are not among an entry's names and values. So they give no level, time or source, and only a query that names
-// one sees it. Each word of their names and values is a word of the message. The index relies on that: see blocks/outdated.ts.
+// one sees it. Each word of their names and values is a word of the message. So the words of an outdated block can rule out a value.
 import { SOURCE_NAMES } from '../../contract/search.ts';
 import { isLetterAt } from '../words.ts';
 import { type Fields, readMembers } from './json.ts';
@@ -10,7 +10,7 @@ import { EXTRACTED } from './source.ts';
 export const NO_FIELDS: Fields = { names: [], values: [] };
 
 /** How an object with members begins. */
-export const OBJECT_START = /\{[ \t\r\n]*"/;
+const OBJECT_START = /\{[ \t\r\n]*"/;
 /** Monolog writes two. */
 const OBJECTS_MAX = 4;
 

@@ -12,8 +12,8 @@ function skip(pattern: RegExp, line: string, from: number): number {
 
 export const beginsWithPair = (line: string): boolean => skip(KEY, line, 0) > 0;
 
-/** Adds the pairs. Returns true if the line consists of pairs alone. */
-export function addLogfmtFields(line: string, fields: Fields): boolean {
+/** Adds the pairs, and their positions to `starts`. Returns true if the line consists of pairs alone. */
+export function addLogfmtFields(line: string, fields: Fields, starts?: number[]): boolean {
   if (!line.includes('=')) return false;
   // Words before the first sign and after the last one are no pairs.
   const first = skip(BLANKS, line, 0);
@@ -29,6 +29,7 @@ export function addLogfmtFields(line: string, fields: Fields): boolean {
       continue;
     }
     const close = line[start] === '"' ? closingQuote(line, start) : -1;
+    starts?.push(at);
     fields.names.push(line.slice(at, start - 1));
     at = close < 0 ? skip(REST, line, start) : close + 1;
     fields.values.push(close < 0 ? line.slice(start, at) : unquoted(line, start, close));

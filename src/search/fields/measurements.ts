@@ -13,26 +13,34 @@ const NAME = raw`[\w.@/-]{1,64}`;
 /** The name of the next value, as in `, R2: 0.91`. */
 const NEXT = raw`(?:(?: ?[,;|] ?| - )(?:${NAME} )?|[ \t]+)${NAME}(?:: *| ?= ?)`;
 
-const PREPOSITION = '(?:at|after|on|in|for|over|of|out)';
-const SENTENCE = ` (?!(?:${UNIT}|${PREPOSITION}) )[A-Za-z]+ [A-Za-z]`;
+/** Numbers with their units, and further named values. A word such as `off` counts only at the start of a list of settings. */
+const VALUES = new RegExp(
+  [
+    raw`^${SWITCH}(?=${NEXT}${SWITCH}\b)`,
+    raw`(?:${NEXT}|[([](?:${NAME}(?:: *| ?= ?)|(?:min|max|mean|avg|std) ))(?:${QUANTITY}(?!\w)|[^\s,;|]+)`,
+    raw`(?<!\w)(?:${QUANTITY}|${anyCase('nan')})(?!\w)`,
+    raw`[ \t]+(?=[ \t])`,
+  ].join('|'),
+  'g',
+);
 
 /** The start of a value that may be a measurement, where this placeholder has replaced the words with digits. */
-export const indexedValueOf = (placeholder: string): string =>
-  raw`(?:[[(]?${SIGN}${placeholder}(?!${SENTENCE})|${SWITCH}(?:$|[ \t,;|.]))`;
+export const valueStartOf = (placeholder: string): string =>
+  raw`(?:[[(]?${SIGN}${placeholder}|${SWITCH}(?:$|[ \t,;|.]))`;
 
-/** A fraction or a unit shows a measurement, unless a sentence continues, as in `0.5 is less than the minimum`. */
+/** A fraction or a unit shows a measurement. */
 const MEASURED = new RegExp(
-  raw`^[[(]?(?=${SIGN}[\d,]+(?:\.\d|[eE]-| ?${UNIT}\b| ?[%°]))${QUANTITY}(?:[ \t,;.)\]]*$| *[|(\[±]| ->? | \+/-|[,;]? ${NUMBER}| ${PREPOSITION} |${NEXT})`,
+  raw`^[[(]?(?=${SIGN}[\d,]+(?:\.\d|[eE]-| ?${UNIT}\b| ?[%°]))${QUANTITY}(?:[ \t,;.)\]]*$| *[|(\[±]| ->? | \+/-|[,;]? ${NUMBER}|${NEXT})`,
 );
 /** A whole number may be the code of an error, so only other values may follow. */
 const COUNTED = new RegExp(
-  raw`^(?:${NUMBER}|${SWITCH})(?:(?:/| of | out of )\d+)?(?: \(${QUANTITY}\))?(?:${NEXT}(?:${QUANTITY}|${SWITCH}))*[ \t,;.]*$`,
+  raw`^(?:${NUMBER}|${SWITCH})(?:/\d+)?(?: \(${QUANTITY}\))?(?:${NEXT}(?:${QUANTITY}|${SWITCH}))*[ \t,;.]*$`,
 );
 const ZERO = /^0(?:\.0+)?(?![\d.])/;
 /** As in `ConnectError: 111`. */
 const MAY_BE_CODE = /^[1-9]/;
-/** As in `3 of 1000` and `3 (0.3%)`. */
-const SHARE = /^[\d,]+(?:(?:\/| of | out of )\d| \([\d.]+ ?%)/;
+/** As in `3/1000` and `3 (0.3%)`. */
+const SHARE = /^[\d,]+(?:\/\d| \([\d.]+ ?%)/;
 /** Another counter of the same list, as in `ReadError: 17, WriteError: 0`. */
 const OTHER_COUNTER =
   /(?:[A-Za-z\d](?:Error|Exception)|\b(?:Passed|Failed|Succeeded|Success|Skipped|Total)) ?[:=]/;
@@ -44,12 +52,12 @@ const QUALIFIED_EXCEPTION = /\.\w*Exception$|^(?:java|scala)\.|\.(?:exceptions?|
 /** Such a failure can be counted but not measured. Its amount is what went wrong, as in `QuotaExceededError: 105%`. */
 const FAULT = /Timeout|Exceeded|Limit|Full|OutOf|Insufficient|Invalid|Unsupported|Exception$|Rejection$/;
 
-/** `value` is the rest of the line after the label. */
+/** `value` is the rest of the line after the label. With any other word in it, the line is an error. */
 export function isMeasurement(label: string, value: string): boolean {
-  if (QUALIFIED_EXCEPTION.test(label)) return false;
+  if (QUALIFIED_EXCEPTION.test(label) || /\p{L}/u.test(value.replace(VALUES, ''))) return false;
   const isFault = FAULT.test(label);
   if (MEASURED.test(value)) return !isFault || ZERO.test(value);
   if (!COUNTED.test(value) || HTTP_STATUS_OR_NEGATIVE.test(value)) return false;
-  if (!MAY_BE_CODE.test(value)) return true;
+  if (!MAY_BE_CODE.test(value)) return !isFault || !/^[a-z]/i.test(value);
   return !NAME_WITH_CODE.test(label) && (OTHER_COUNTER.test(value) || (!isFault && SHARE.test(value)));
 }

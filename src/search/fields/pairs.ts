@@ -1,8 +1,7 @@
 // The pairs within a line of text as a person reads them, as in `stored Order(id=7, city='oslo')`.
 //
-// logfmt.ts takes everything up to the next space as a value, and finds no pair after a bracket. Its fields stay in the entry, because
-// the index shares their columns with earlier versions. The *corrected* fields replace them for a query that names one. Each word of a
-// corrected value is a word of the message. The index relies on that: see blocks/outdated.ts.
+// logfmt.ts takes everything up to the next space as a value, and finds no pair after a bracket. Each word of a value is a word of the
+// message, so the words of an outdated block can rule out a value.
 
 import { withWordsKept } from './embedded.ts';
 import { closingQuote, FIELDS_MAX, unquoted } from './json.ts';
@@ -11,14 +10,14 @@ export interface Pair {
   readonly name: string;
   readonly value: string;
   /** The value that logfmt.ts gives it. Null if it follows punctuation directly, because logfmt.ts then misses it. */
-  readonly former: string | null;
+  readonly word: string | null;
 }
 
 const AFTER_PUNCTUATION = String.raw`(?<=[([{,;][\0- ]?[\w.@/\ufffd-]{1,128}=)`;
 /** It has no bracket, quotation mark or other pair, and does not end with punctuation. */
 const PLAIN_VALUE = String.raw`[^\0- '"()[\]{}=]*={0,2}(?<![,;.:])(?:[\0- ]|$)`;
 
-/** Matches the equals sign of each pair that may be corrected, also where the index has replaced words by placeholders. */
+/** Matches the equals sign of each pair that may have punctuation around it. */
 export const PUNCTUATED_PAIR = new RegExp(`=(?:${AFTER_PUNCTUATION}|(?!"|${PLAIN_VALUE}))`);
 const PUNCTUATED_HERE = new RegExp(PUNCTUATED_PAIR, 'y');
 
@@ -27,15 +26,8 @@ const VALUE_CHARS_MAX = 512;
 const KEY_CHARS_MAX = 128;
 const QUANTITY = /^-?[\d.]+(?:[a-zµ%]{1,3}|[KMGT]i?B?)?$/;
 const WORD = /\S*/y;
-const REQUEST = '(?:GET|HEAD|POST|PUT|PATCH|DELETE|OPTIONS) /';
-/** What ends a list of pairs in the prefix of a line, as in `[tenant=acme, city=oslo | main]`. */
-const AFTER_PREFIX_LIST = new RegExp(String.raw`[ \t](?:[-|:–—][ \t]|${REQUEST})`);
-/** Other brackets may be those of an object, as in `Book [id=7, title=War - Peace]`, so only a request ends their list. */
-const AFTER_LIST = new RegExp(String.raw`[ \t][-|:–—][ \t]${REQUEST}`);
-/** What comes before a bracket in the prefix of a line: nothing, a time, a level, a tag or a separator. An escape sequence may precede it. */
-const IN_PREFIX =
-  /^\s*$|(?:(?:^|\s|\[\?\d+[hl])(?:[^\sa-z]+|(?:trace|debug|info|warn|warning|error):?)\s|\]:?)\s*$/;
-const PREFIX_CHARS = 48;
+/** What ends a list of pairs in the prefix of a line, as in `[tenant=acme, city=oslo - GET /cart]`. */
+const REQUEST = /[ \t][-|:–—][ \t](?:GET|HEAD|POST|PUT|PATCH|DELETE|OPTIONS) \//;
 
 const [SPACE, QUOTE, APOSTROPHE, EQUALS] = [0x20, 0x22, 0x27, 0x3d];
 const ASCII = 0x80;
@@ -72,8 +64,6 @@ interface Brackets {
   hasPair: boolean;
   /** Some of them are braces or follow a name, as in `Order(`. Others may be the prefix of the line, or a remark. */
   isNamed: boolean;
-  /** The position of the latest opening bracket. */
-  from: number;
 }
 
 /** Moves on over the characters [from, to). */
@@ -81,7 +71,6 @@ function advance(brackets: Brackets, line: string, from: number, to: number): vo
   for (let at = from; at < to; at += 1) {
     const kind = lookUp(KINDS, line.charCodeAt(at));
     if (kind === OPENS) {
-      brackets.from = at;
       brackets.depth += 1;
       brackets.isNamed ||= line[at] === '{' || lookUp(IN_KEY, codeAt(line, at - 1)) === BEGINS_KEY;
     } else if (kind === CLOSES && brackets.depth > 0) {
@@ -123,7 +112,9 @@ function valueEnd(line: string, from: number, isEnclosed: boolean, inObject: boo
     if (depth > 0) continue;
     // A number stays one in `(tries=3, took=5 ms)` and in `(tries=3, took=5ms in all)`.
     const isNumber = isFirst && QUANTITY.test(line.slice(from, at));
-    if (!inObject || isNumber || line[at - 1] === ':' || isKeyAt(line, at + 1)) return at;
+    // The colon in `name=web: not found` is punctuation, unlike the separator in `item=Shirt : Blue`.
+    const endsWithColon = line[at - 1] === ':' && !isBlankAt(line, at - 2);
+    if (!inObject || isNumber || endsWithColon || isKeyAt(line, at + 1)) return at;
   }
   if (depth === 0 && to === line.length && !inObject) return to;
   // A bracket is never closed, so the first word is the value.
@@ -151,10 +142,8 @@ const isPairAfter = (line: string, end: number): boolean =>
   kindAt(line, end) === SEPARATES && isKeyAt(line, end + (isBlankAt(line, end + 1) ? 2 : 1));
 
 /** A value with brackets of its own stays whole, as `[a - b]` does. */
-function withoutRemark(value: string, line: string, bracket: number): string {
-  if (!AFTER_PREFIX_LIST.test(value)) return value;
-  const isPrefix = IN_PREFIX.test(line.slice(Math.max(0, bracket - PREFIX_CHARS), bracket));
-  const end = value.search(isPrefix ? AFTER_PREFIX_LIST : AFTER_LIST);
+function withoutRequest(value: string): string {
+  const end = value.search(REQUEST);
   return end > 0 && !/[([{]/.test(value.slice(0, end)) ? value.slice(0, end) : value;
 }
 
@@ -163,7 +152,7 @@ function unquotedValueAt(
   line: string,
   start: number,
   sign: number,
-  { depth, hasPair, isNamed, from: bracket }: Brackets,
+  { depth, hasPair, isNamed }: Brackets,
 ): string | null {
   const from = sign + 1;
   const isSpaced = isBlankAt(line, start - 1);
@@ -179,7 +168,7 @@ function unquotedValueAt(
   const value = line.slice(from, withoutStop(line, from, end));
   if (!inObject) return value;
   const isMember = isNamed || isPairAfter(line, end);
-  return (isMember ? value : withoutRemark(value, line, bracket)).trimEnd();
+  return (isMember ? value : withoutRequest(value)).trimEnd();
 }
 
 function isPunctuated(line: string, start: number, sign: number): boolean {
@@ -197,7 +186,7 @@ function wordAt(line: string, from: number): string {
 /** The pairs of one line that logfmt.ts misreads or misses, in their order. An object's value is the whole object, and its members are pairs too. */
 export function pairsIn(line: string): Pair[] {
   const pairs: Pair[] = [];
-  const brackets = { depth: 0, hasPair: false, isNamed: false, from: 0 };
+  const brackets = { depth: 0, hasPair: false, isNamed: false };
   let at = 0;
   let keys = 0;
   for (let sign = line.indexOf('='); sign >= 0 && keys < FIELDS_MAX; sign = line.indexOf('=', at)) {
@@ -219,8 +208,8 @@ export function pairsIn(line: string): Pair[] {
     if (isPunctuated(line, start, sign)) {
       const value =
         close >= 0 ? quotedIn(line, at, close, isSpaced) : unquotedValueAt(line, start, sign, brackets);
-      const former = isSpaced && value !== null ? wordAt(line, at) : null;
-      if (value !== null && value !== former) pairs.push({ name: line.slice(start, sign), value, former });
+      const word = isSpaced && value !== null ? wordAt(line, at) : null;
+      if (value !== null && value !== word) pairs.push({ name: line.slice(start, sign), value, word });
     }
     brackets.hasPair = brackets.depth > 0;
     at = Math.max(at, close + 1);

@@ -31,6 +31,27 @@ export function levelWithTrace(level: Level | null, text: string): Level | null 
   return hasTrace || IS_CRASH.test(text) || (level === null && IS_FAILURE.test(text)) ? 'error' : level;
 }
 
+const FRAME = new RegExp(
+  `^(?:${anyOf({
+    'Python, with its source lines, also in a group or from loguru': raw`([ |]{0,64})[ >] File "[^"\n]*", line \d+.*(?:\r?\n\1 {3}.*)*`,
+    'Java, .NET and Node.js': raw`[ \t]+at \S.*(?:\.\w+|<anonymous>):(?:line |\d+:)?\d+\)?$`,
+    'the source line of Node.js': raw`\S+:\d+\r?\n.*\r?\n[ \t]*\^`,
+    Go: raw`\t\S+\.(?:go|s):\d+ .*`,
+    PHP: raw`#\d+ \S+\(\d+\): .*`,
+  })})`,
+  'gm',
+);
+
+/** Where a text has the frames of a stack trace, which may quote source code. Its first line is none. */
+export function framesIn(text: string): { from: number; to: number }[] {
+  const firstEnd = text.indexOf('\n');
+  if (firstEnd < 0) return [];
+  return Array.from(text.matchAll(FRAME), ({ 0: frame, index }) => ({
+    from: Math.max(index, firstEnd),
+    to: index + frame.length,
+  }));
+}
+
 /** loguru puts an empty line after each frame. */
 const AFTER_PYTHON_FRAME =
   /^(?: +\| )? {2}.*\n\n?(?: +\| )?(?!Traceback|During handling|The above exception)(\w.*)/gm;

@@ -3,6 +3,7 @@ import { FAILING_LINES } from '../../support/failing-lines.ts';
 import { fixtureLines } from '../../support/fixture-lines.ts';
 import { FAILURES_WITH_VALUES, MEASUREMENT_LINES, WORKER_LINES } from '../../support/level-lines.ts';
 import type { Random } from '../../support/random.ts';
+import { TRACED_LINES } from '../../support/traced-lines.ts';
 
 /** A line, and what is known of it without any parser. Its variations inherit that. */
 export interface Sample {
@@ -71,7 +72,7 @@ const PHRASES = [
 const NAMED = ['Order()', 'Order{}', 'Order[]', 'Order {}', 'Order []'];
 const UNNAMED = ['()', '[]'];
 /** What the prefix of a line may have after its pairs. */
-const REMARKS = [' - GET /cart', ' | main', ' - cached', ' GET /cart', ' : start'];
+const REMARKS = [' - GET /cart', ' | POST /cart', ' | main', ' - cached', ' GET /cart', ' : start'];
 
 function objectOf(random: Random, size: number): Sample {
   const names = Array.from({ length: size }, (_, at) => NAMES[at] ?? `f${at}`);
@@ -92,7 +93,7 @@ function objectOf(random: Random, size: number): Sample {
 
 const MEASURES = ['MeanSquared', 'Position', 'Validation', 'Reprojection', 'L2', 'Read', 'Sync', 'Display'];
 /** A whole number other than zero is missing, because it may be the code of a failure. */
-const AMOUNTS = ['0', '0.021', '.5', '-0.3', '1.2e-05', '4.2%', '0.3 m', '12 px', '3ms', 'off', 'NaN'];
+const AMOUNTS = ['0', '0.021', '.5', '-0.3', '1.2e-05', '4.2%', '0.3 m', '12 px', '3ms', 'NaN'];
 
 function measurementOf(random: Random): Sample {
   const one = () => `${random.pick(MEASURES)}Error:${random.pick([' ', '  '])}${random.pick(AMOUNTS)}`;
@@ -126,5 +127,6 @@ export async function samplesOf(random: Random): Promise<Sample[]> {
     ...varied(samples(fixtures, 'fixture'), COUNTS.perFixture),
     ...varied(labelled, COUNTS.perLabelled),
     ...varied(generated, 1),
+    ...samples(Object.keys(TRACED_LINES), 'fixture'),
   ];
 }

@@ -21,9 +21,13 @@ const LINES = [
   'NOTICE: PHP message: PHP Fatal error: no',
 ];
 /** These read records while a block is outdated. */
-export const AFFECTED = ['status:>=500', 'city:=oslo'];
-const UNAFFECTED = ['', 'paid', 'service:cart', 'level:>=error', 'error'];
+export const AFFECTED = ['status:>=500', 'city:=oslo', 'level:>=error', 'error'];
+/** These read records after a rollback: see indexer/rollback.ts. */
+export const MARKED = AFFECTED.slice(1);
+const UNAFFECTED = ['', 'paid', 'service:cart'];
 export const COUNT = { kind: 'counts', by: { field: 'level', limit: 9 }, buckets: 1, span: [] };
+/** Without levels, which the records of an outdated block decide. */
+export const TOTAL = { ...COUNT, by: { field: 'pod', limit: 9 } };
 export const MINUTE_MS = 60_000;
 
 /** For `start`. */
@@ -83,7 +87,7 @@ export function memberOf(topic, shared = undefined) {
     async check() {
       const reading = [];
       for (const query of [...AFFECTED, ...UNAFFECTED]) {
-        const found = await logger.search({ query, output: COUNT });
+        const found = await logger.search({ query, output: TOTAL });
         const { records } = topic.partition(0);
         const expected = version
           ? records.filter(({ value }) => version.queryOf(query).matches(version.entryOf(value, START_MS)))

@@ -77,8 +77,8 @@ describe('embedded fields', () => {
 
   it('take no column from other fields, and are read from the records if they get none', async () => {
     const lines = ['x {"a":1,"b":2}', 'x {"c":3,"d":4,"e":5,"f":6,"g":7,"h":8}', 'x own=1 c', 'x {"a":"c"}'];
-    using one = await blockOf(lines, { columns: 8 });
-    const unsure = ['own:1', 'a:1', 'c:3'].map((text) => one.check(queryOf(text), text));
+    using one = await blockOf(lines, { columns: 6 });
+    const unsure = ['own:1', 'a:1', 'h:8'].map((text) => one.check(queryOf(text), text));
     assert.deepEqual(unsure, [0, 0, 1]);
     const mask = forRows(lines.length, YES);
     new FieldList({ sample: 10 }, true).takeRows(one.block, mask);

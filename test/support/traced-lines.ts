@@ -1,0 +1,20 @@
+// Records of several lines, with the pairs that each has. Those in the frames of a stack trace are none.
+const FILE = '  File "/app/cart.py", line 7, in load';
+const SOURCE = '    log.info("loaded user=%d items=%d", user, items)';
+
+export const TRACED_LINES = {
+  [`ERROR failed order=7\nTraceback (most recent call last):\n${FILE}\n${SOURCE}\nValueError: bad user=ann`]:
+    ['order=7', 'user=ann'],
+  [`failed\r\n${FILE}\r\n${SOURCE}\r\n    ^^^^\r\n${FILE}\r\n${SOURCE}\r\nKeyError: 3`]: [],
+  [`${FILE}\n${SOURCE}`]: [],
+  [`failed\n    | ${FILE}\n    | ${SOURCE}\n    | ValueError: bad user=ann`]: ['user=ann'],
+  [`failed\n> ${FILE.trim()}\n${SOURCE}\n    │ └ <Cart id=7 >\n\nKeyError: 3`]: [],
+  [`failed\n${FILE}\n    connect(host, service=cart , level=debug )`]: [],
+  '/app/a.js:3\n  let user=load();\n  ^\n\nError: no cart=7\n    at f (/app/a.js:3:3)': ['cart=7'],
+  'failed\n\tat shop.CartTest.with user=ann works(CartTest.kt:12)\nCaused by: bad cart=7': ['cart=7'],
+  'panic: no cart=7\n\nmain.f()\n\t/app/a.go:12 +0x1d fp=0xc0 sp=0xb0 pc=0x4a': ['cart=7'],
+  "failed cart=7\nStack trace:\n#0 /app/a.php(3): run('set user=%d')": ['cart=7'],
+  'settings:\n    user=ann\n    port=80': ['user=ann', 'port=80'],
+  'giving up\n  at least retries=3 by 12:30\n  File size=7': ['retries=3', 'size=7'],
+  'failed err="no\n\tat f a=1 (A.kt:1)\n" user=ann': ['err=no\n\tat f a=1 (A.kt:1)\n', 'user=ann'],
+};
