@@ -16,4 +16,23 @@ export interface Correction {
   readonly keepsTheRest: (input: Input, before: Answer, now: Answer) => boolean;
 }
 
-export const CORRECTIONS: readonly Correction[] = [...SCOPE_CORRECTIONS];
+/** The table of `dlog fields`, without the fields that a traceback of the demo quotes. */
+const otherFieldsIn = ({ rows }: Answer): string =>
+  rows
+    .filter((row) => !/^(?:items|total|user) /.test(String(row)))
+    .join('\n')
+    .replace(/ +/g, ' ');
+
+export const CORRECTIONS: readonly Correction[] = [
+  {
+    note: 'The frames of a stack trace give no pairs',
+    reason: 'A traceback quotes `user=%d items=%d` from source code, and no request had these values.',
+    example: {
+      args: ['fields', '--since', '2026-01-31T11:48:20Z', '--until', '2026-01-31T12:00:00Z', 'level:>=warn'],
+    },
+    isWrong: (input, { rows }) =>
+      'args' in input && input.args[0] === 'fields' && rows.some((row) => /^user .* %d \(/.test(String(row))),
+    keepsTheRest: (_input, before, now) => otherFieldsIn(before) === otherFieldsIn(now),
+  },
+  ...SCOPE_CORRECTIONS,
+];

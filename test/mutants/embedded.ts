@@ -6,7 +6,7 @@ const WRITER = 'src/search/indexer/fields-writer.ts';
 const own = unit('search/embedded');
 
 export const EMBEDDED_MUTANTS = mutantsOf({
-  'an embedded field without a column is forgotten': [WRITER, 'isComplete = false', 'isComplete = true', own],
+  'an embedded field without a column is forgotten': [WRITER, 'this.#noteLacking(name)', 'return', own],
   'an embedded field has words that its message lacks': [FIELDS, 'withWordsKept(message)', 'message', own],
   'an embedded field imitates a mark': [FIELDS, '|resource|k8s|dlog', '', own],
 });
