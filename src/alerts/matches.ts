@@ -19,11 +19,15 @@ const RUN_TIMEOUT_MS = 3 * SEARCH_TIMEOUT_MS;
 /** So many workloads that already have a cause get a newer one in each run. */
 const REFRESHES_MAX = 3;
 const NAME_CHARS_MAX = 253;
+/** A field may occur, or its last line may expire, at any time. */
+const CHECK_MS = 5 * 60_000;
 
 export interface Found {
   readonly matches: readonly Match[];
   /** Why a workload without a match may have reached the threshold, or null. */
   readonly gap: string | null;
+  /** A sentence for each field of the query that the loggers do not find. It may not have occurred yet, so this is no gap. */
+  readonly unknownFields?: readonly string[];
 }
 
 /** As the trouble list does, it names lines by the first of these fields that they have. */
@@ -88,7 +92,9 @@ export class Matches {
   readonly #stop: AbortSignal;
   /** Those of the last run, by their query. */
   #known = new Map<string, Match>();
-  #isValid = false;
+  /** Null until the loggers have accepted the query. */
+  #checkedMs: number | null = null;
+  #unknownFields: readonly string[] = [];
 
   constructor(search: Search, client: LogClient, selection: Selection, stop: AbortSignal) {
     this.search = search;
@@ -106,13 +112,24 @@ export class Matches {
     return { topics: this.#selection.topics, linearizable: true, signal };
   }
 
+  /** Sends the query alone, for a period without lines, so that an error or a hint is about the user's own terms. */
+  async #check(nowMs: number, signal: AbortSignal): Promise<void> {
+    const { query } = this.search;
+    const { hints = [] } = await this.#client.searchStats({
+      ...this.#common(signal),
+      query,
+      since: 0,
+      until: 1,
+    });
+    this.#unknownFields = hints.filter(({ code }) => code === 'unknown-field').map(({ detail }) => detail);
+    this.#checkedMs = nowMs;
+  }
+
   async find(nowMs: number): Promise<Found> {
     const signal = AbortSignal.any([this.#stop, deadlineSignal(RUN_TIMEOUT_MS)]);
-    const { query, atLeast } = this.search;
+    const { atLeast } = this.search;
     // With other terms around it, a query with an unbalanced quote or parenthesis could be valid, and mean something else.
-    if (!this.#isValid)
-      await this.#client.searchStats({ ...this.#common(signal), query, since: 0, until: 1 });
-    this.#isValid = true;
+    if (this.#checkedMs === null) await this.#check(nowMs, signal);
     const count = (terms: string[], fields: string[]) =>
       this.#client.searchStats({
         ...this.#common(signal),
@@ -143,7 +160,10 @@ export class Matches {
         query: this.#queryWith(terms),
       }))
       .filter((match) => match.count >= atLeast);
-    return { matches: await this.#withNewest(reached, stepMs, signal), gap };
+    const matches = await this.#withNewest(reached, stepMs, signal);
+    // The result stands even if this fails.
+    if (nowMs - (this.#checkedMs ?? 0) >= CHECK_MS) await this.#check(nowMs, signal).catch(() => {});
+    return { matches, gap, unknownFields: this.#unknownFields };
   }
 
   /** Rejects if the token has lost its permission, which looks like a search without a match. */

@@ -18,6 +18,11 @@ export function createSenderMetrics(build: Build) {
       '1 if the last result of this search for alerts was complete, otherwise 0',
       ['search'],
     ),
+    searchUnknownFields: gauge(
+      'alerts_search_unknown_fields',
+      'Fields in the query of this search for alerts that the loggers do not find in any recent line',
+      ['search'],
+    ),
     firing: gauge('alerts_firing', 'Alerts about workloads that are firing'),
     delivering: gauge(
       'alerts_delivering',

@@ -70,9 +70,14 @@ export class Searches {
     const { search } = matches;
     const startMs = performance.now();
     let problem: string | null;
+    let state = 'works';
     try {
       const found = await matches.find(Date.now());
       if (found.matches.length === 0 && this.#alerts.hasAlerts(search)) await matches.requireReadable();
+      const { unknownFields = [] } = found;
+      this.#metrics.searchUnknownFields.labels(search.name).set(unknownFields.length);
+      if (unknownFields.length > 0)
+        state = `runs, but may never match as intended. ${unknownFields.join(' ')}`;
       problem = found.gap;
       entry.failures = problem === null ? 0 : entry.failures + 1;
       this.#alerts.update(search, found, entry.failures >= FAILURES_MIN ? problem : null, Date.now());
@@ -88,7 +93,7 @@ export class Searches {
     entry.isSuspect = entry.failures > 0 || (this.loggersWork && performance.now() - startMs > SLOW_MS);
     entry.isBusy = false;
     this.#metrics.searchWorking.labels(search.name).set(bit(problem === null));
-    const text = problem === null ? 'works' : `ends no alert: ${problem}`;
+    const text = problem === null ? state : `ends no alert: ${problem}`;
     this.#journal.note(`search ${search.name}`, `The search ${search.name} ${text}`);
   }
 }

@@ -152,8 +152,7 @@ export const deletionIn = (hints: readonly SearchHint[] = []): SearchHint | unde
 
 const hints = {
   type: 'array',
-  description:
-    'Why topics or related lines are missing, or the likely reasons if a mistaken query finds nothing',
+  description: 'Why topics, related lines or values are missing, and the likely mistakes in the request',
   items: SEARCH_HINT,
 } as const;
 
@@ -312,7 +311,11 @@ const measures = {
     description: '0 if `distinct` is exact, or else the relative error of that estimate',
   },
   shareCount: { ...count, description: 'With `share`: the records that also match that query' },
-  share: { ...number, description: '`shareCount` divided by `count`. Omitted if that is 0' },
+  share: {
+    ...number,
+    description:
+      "`shareCount` divided by `count`. Omitted if that is 0, or if no record of the group has the query's field",
+  },
 } as const;
 const ON_REQUEST = [
   'measured',

@@ -27,6 +27,7 @@ export {
   type Steps,
 } from './protocol/logql.ts';
 export {
+  type Aggregation,
   AHEAD_MS_MAX,
   HISTORY_MS,
   type Hit,

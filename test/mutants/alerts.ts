@@ -268,7 +268,7 @@ export const ALERT_MUTANTS = mutantsOf({
   'alerts: a problem that is not urgent alerts': [LEDGER, " && row.urgency !== 'none'", '', ledger],
   'alerts: a problem that is not urgent keeps an alert alive': [LEDGER, 'excess === 0 && ', '', ledger],
   'alerts: a logger that is cut off gives the matches': [MATCHES, 'linearizable: true, ', '', matches],
-  'alerts: a query can escape from the selection': [MATCHES, '!this.#isValid', 'false', matches],
+  'alerts: a query can escape from the selection': [MATCHES, 'this.#checkedMs === null', 'false', matches],
   'alerts: the audit log matches a search': [SELECTION, ', ...this.#withoutOwnLines()', '', matches],
   'alerts: an incomplete search ends an alert': [SEARCH_ALERTS, 'gap !== null || ', '', searches],
   'alerts: a backlog ends the alert of a search': [SEARCH_ALERTS, ' || recovering > 0', '', searches],

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { quantityReaderOf } from '../../src/search/aggregate/measure.ts';
+import { Share } from '../../src/search/aggregate/share.ts';
 import { readerOf } from '../../src/search/fields/entry.ts';
 import { queryOf } from '../../src/search/filter/query.ts';
 import { topicTagOf } from '../../src/search/index.ts';
@@ -95,14 +96,17 @@ async function checkRanking(logger, topics, request, { field, isLowest, limit })
 
 async function checkStats(logger, topics, request, stats): Promise<void> {
   const { matches } = queryOf(stats.share);
-  const numbersOf = (entries) => {
+  const share = Share.of({ query: '', output: { kind: 'stats', ...stats } });
+  const tested = share.testedWith(queryOf(''));
+  const hasShare = (entries) => entries.some((entry) => tested.matches(entry) && share.appliesTo(entry));
+  const numbersOf = (entries, group = entries) => {
     const shareCount = entries.filter((entry) => matches(entry)).length;
     return {
       count: entries.length,
       distinct: new Set(entries.flatMap(readerOf(stats.distinct))).size,
       distinctError: 0,
       shareCount,
-      ...(entries.length > 0 && { share: shareCount / entries.length }),
+      ...(entries.length > 0 && hasShare(group) && { share: shareCount / entries.length }),
     };
   };
   const expected = new Map();
@@ -124,10 +128,13 @@ async function checkStats(logger, topics, request, stats): Promise<void> {
     for (const { time, ...inside } of buckets)
       assert.deepEqual(
         inside,
-        numbersOf(entries.filter(({ timeMs }) => timeMs >= time && timeMs < time + stepMs)),
+        numbersOf(
+          entries.filter(({ timeMs }) => timeMs >= time && timeMs < time + stepMs),
+          entries,
+        ),
       );
   }
-  const ranks = groups.map((group) => group[stats.sort]);
+  const ranks = groups.map((group) => group[stats.sort] ?? -1);
   assert.deepEqual(
     ranks,
     ranks.toSorted((a, b) => b - a),

@@ -1,25 +1,61 @@
-// Runs the small searches that explain why a query finds nothing, or misses related lines.
-import type { SearchHint } from '../../contract/search.ts';
+// Runs the small searches that explain why a query finds nothing or misses related lines, and that check the fields of a request.
+import { type SearchHint, SOURCE_NAMES } from '../../contract/search.ts';
 import { mapInTurns } from '../../lib/turns.ts';
-import { namesException } from '../../search/index.ts';
+import { type Aggregation, namesException, type Output, type OutputOf } from '../../search/index.ts';
 import { LISTED_MAX } from './extents.ts';
 import type { ParsedSearch } from './request.ts';
 import { type Searcher, SearchRun } from './run.ts';
 import type { Scope } from './scope.ts';
 
-/** Hints are an aid: if `signal` aborts or their search fails, there are fewer or none. */
+/** A word, and the operator that makes it the name of a field. */
+const WORDS = /([\p{L}\p{N}_@][^\s:=<>!()]*)(\s*(?:[:=<>]|!=))?/gu;
+const KNOWN_NAMES: readonly string[] = ['level', 'message', '_pattern', ...SOURCE_NAMES];
+/** A negation, an alternative or a range. Without one, a match proves that each field of the query exists and was compared. */
+const LEAVES_DOUBT = /\b(?:or|not)\b|\|\||(?<![^\s(:+])-|[!<>[{]/i;
+
+const namesOtherField = (query = ''): boolean =>
+  [...query.matchAll(WORDS)].some(([, name = '', operator]) => operator && !KNOWN_NAMES.includes(name));
+
+/** Only the search thread parses queries, so this errs towards true. */
+function needsHintsBesideMatches(query: string): boolean {
+  if (namesException(query) || /level ?[:=] ?(?:"?error|\()/i.test(query)) return true;
+  const bare = query.replace(/"(?:[^"\\]|\\.)*"/gs, '""');
+  return LEAVES_DOUBT.test(bare) && namesOtherField(bare);
+}
+
+/** What a result with matches leaves to be checked. A field of which it has a value needs no search. */
+function doubtsOf(output: Output, answer: Aggregation): Pick<OutputOf<'hints'>, 'unseen' | 'share'> {
+  if (output.kind === 'counts' && output.by && 'series' in answer && answer.series?.length === 0)
+    return { unseen: [output.by.field] };
+  if (output.kind === 'values' && 'values' in answer && answer.values.length === 0)
+    return { unseen: [output.field] };
+  if (output.kind === 'ranking' && 'measured' in answer && answer.measured === 0)
+    return { unseen: [output.field] };
+  if (output.kind !== 'stats' || !('groupCount' in answer)) return {};
+  const { groups } = answer;
+  const unseen = output.by.filter((_, at) => groups.every(({ by }) => by[at] === null));
+  if (output.field !== null && groups.every(({ measured }) => !measured)) unseen.push(output.field);
+  if (output.distinct !== undefined && groups.every(({ distinct }) => !distinct))
+    unseen.push(output.distinct);
+  const isUnseen = groups.every(({ share }) => share === undefined);
+  return { unseen, share: output.share === undefined ? undefined : { query: output.share, isUnseen } };
+}
+
+/** `answer` is that of an aggregation. Hints are an aid: if `signal` aborts or their search fails, there are fewer or none. */
 export async function hintsOf(
   searches: Searcher,
   scope: Scope,
   parsed: ParsedSearch,
   isEmpty: boolean,
   signal: AbortSignal,
+  answer?: Aggregation,
 ): Promise<{ readonly hints?: readonly SearchHint[] }> {
-  // Only a search for the level error or for an exception needs a hint beside its matches.
-  if (!isEmpty && !namesException(parsed.query) && !/level ?[:=] ?(?:"?error|\()/i.test(parsed.query))
-    return {};
+  const doubts = isEmpty || answer === undefined ? {} : doubtsOf(parsed.output, answer);
+  const hasDoubts =
+    doubts.unseen?.some((name) => !KNOWN_NAMES.includes(name)) || namesOtherField(doubts.share?.query);
+  if (!hasDoubts && !(isEmpty ? parsed.query !== '' : needsHintsBesideMatches(parsed.query))) return {};
   // After a cursor, earlier pages may have had matches.
-  if (parsed.query === '' || parsed.positions !== null || parsed.timeoutMs === 0 || signal.aborted) return {};
+  if (parsed.positions !== null || parsed.timeoutMs === 0 || signal.aborted) return {};
   try {
     // Hints look at few records, but would open every topic.
     const timed = await mapInTurns(scope.topics, (topic) => ({
@@ -33,7 +69,14 @@ export async function hintsOf(
       { ...scope, topics },
       {
         ...parsed,
-        output: { kind: 'hints', isEmpty, sinceMs: parsed.sinceMs, untilMs: parsed.untilMs },
+        output: {
+          kind: 'hints',
+          isEmpty,
+          ...doubts,
+          lacksTopics: topics.length < timed.length || scope.gap !== null,
+          sinceMs: parsed.sinceMs,
+          untilMs: parsed.untilMs,
+        },
         isBackward: true,
         isContinued: false,
         sinceMs: 0,

@@ -118,7 +118,14 @@ async function aggregation(
   const found =
     claim !== null && !run.isDone && !left.aborted
       ? {}
-      : await hintsOf(context.searches, scope, wanted, isEmpty, within(DEADLINES.hints.abortMs, inTime));
+      : await hintsOf(
+          context.searches,
+          scope,
+          wanted,
+          isEmpty,
+          within(DEADLINES.hints.abortMs, inTime),
+          answer,
+        );
   const isCompared = 'compared' in wanted.output && wanted.output.compared !== null;
   const deleted = deletionHints(await deletionsOf(context.searches, scope, wanted, inTime), isCompared);
   throwIfRevoked(inTime);

@@ -56,6 +56,8 @@ export class SearchRun implements Disposable {
   #frontierMs: number | undefined;
   /** By detail, because each slice repeats them. */
   readonly #groupHints = new Map<string, SearchHint>();
+  /** Those of the last result of `aggregation`. */
+  #resultHints: readonly SearchHint[] = [];
   readonly #startMs = performance.now();
   /** See `Slice` for these four. */
   reachedLogMs: number | undefined;
@@ -156,8 +158,9 @@ export class SearchRun implements Disposable {
     return this.#hits > 0;
   }
 
+  /** About the named groups, and the values that an aggregation has left out. */
   get groupHints(): SearchHint[] {
-    return [...this.#groupHints.values()];
+    return [...this.#groupHints.values(), ...this.#resultHints];
   }
 
   get isFull(): boolean {
@@ -293,8 +296,10 @@ export class SearchRun implements Disposable {
     for (const slice of this.slices(signal, times)) await slice.next();
   }
 
-  aggregation(): ReturnType<OpenSearch['aggregation']> {
-    return (this.#open as OpenSearch).aggregation();
+  async aggregation(): ReturnType<OpenSearch['aggregation']> {
+    const result = await (this.#open as OpenSearch).aggregation();
+    this.#resultHints = (result !== undefined && 'hints' in result && result.hints) || [];
+    return result;
   }
 
   /** The rows that belong to the last result of `aggregation`. If `signal` aborts first, it ends early and sets `cutAfterRows`. */

@@ -4,6 +4,7 @@ import { binarySearch } from '../../lib/binary-search.ts';
 import type { Aggregation, Collector } from '../protocol/types.ts';
 import { ARCHIVED_AT_ONCE } from '../scan/prefetch.ts';
 import { type Sink, Walk, type WalkParts } from '../scan/walk.ts';
+import { hashOf } from './distinct.ts';
 
 export interface Aggregator extends Sink {
   /** About how much of the heap it holds. */
@@ -84,8 +85,15 @@ export function newestFirst(
 
 const VALUE_CHARS_MAX = 256;
 
-/** A value as it is counted and shown. */
+/** The start of a value, to be shown. */
 export const shortened = (value: string): string => value.slice(0, VALUE_CHARS_MAX).toWellFormed();
+
+/** A value as it is counted. A long one is cut, and ends with a hash of the whole, so that values with the same start stay apart. */
+export function labelOf(value: string): string {
+  if (value.length <= VALUE_CHARS_MAX) return value.toWellFormed();
+  const end = `…${hashOf(value).toString(36)}`;
+  return value.slice(0, VALUE_CHARS_MAX - end.length).toWellFormed() + end;
+}
 
 /** V8 copies a part of a text up to this length. A longer part is a slice. */
 const UNSLICED_CHARS_MAX = 12;

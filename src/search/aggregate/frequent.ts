@@ -8,7 +8,7 @@ import { keysOf, valueAt } from '../summaries/coded.ts';
 import { Selection } from '../summaries/selection.ts';
 import type { Summary } from '../summaries/summary.ts';
 import type { AddCell } from '../summaries/tally.ts';
-import { type Aggregator, copyOf, shortened } from './aggregator.ts';
+import { type Aggregator, copyOf, labelOf } from './aggregator.ts';
 
 /** With more different values of a field, the rarer half is forgotten. */
 const VALUES_MAX = 10_000;
@@ -72,13 +72,13 @@ export class FrequentValues implements Aggregator {
 
   take(entry: Entry): boolean {
     this.#matches += 1;
-    for (const value of new Set(this.#read(entry).map(shortened))) this.#counter.add(value, 1);
+    for (const value of new Set(this.#read(entry).map(labelOf))) this.#counter.add(value, 1);
     return true;
   }
 
   #adderOf(value: string | null): AddCell {
     return (_, count) => {
-      if (value !== null) this.#counter.add(shortened(value), count);
+      if (value !== null) this.#counter.add(labelOf(value), count);
       this.#matches += count;
     };
   }

@@ -10,10 +10,10 @@ import { areKnown, type Coded, keysOf, valueAt } from '../summaries/coded.ts';
 import { Selection } from '../summaries/selection.ts';
 import type { Summary } from '../summaries/summary.ts';
 import type { AddCell } from '../summaries/tally.ts';
-import { compareTexts, copyOf, shortened } from './aggregator.ts';
+import { compareTexts, copyOf, labelOf } from './aggregator.ts';
 import { CAPACITY, Distinct, hashOf } from './distinct.ts';
-import { Measure, mostFrequentKind, PRECISIONS, quantityReaderOf } from './measure.ts';
-import { IN_SHARE, type Share } from './share.ts';
+import { Measure, mostFrequentKind, omissionsOf, PRECISIONS, quantityReaderOf } from './measure.ts';
+import { APPLIES, IN_SHARE, type Share } from './share.ts';
 
 export type Plan = Pick<OutputOf<'stats'>, 'by' | 'field' | 'distinct' | 'sort' | 'timing'> & {
   /** In place of `timing`: buckets with fixed edges. It never falls as the time rises. */
@@ -28,6 +28,8 @@ export interface Cell {
   distinct?: Distinct;
   /** Those that also match the second query. */
   shareCount?: number;
+  /** The second query applies to one of them. Otherwise a share would say nothing. */
+  hasShare?: true;
 }
 
 /** What some records of one group have in common. Null for a field that they lack. */
@@ -35,6 +37,7 @@ interface Common {
   readonly quantity: Quantity | null;
   readonly hash: number | null;
   readonly isInShare: boolean;
+  readonly hasShare: boolean;
 }
 
 export interface Group {
@@ -82,6 +85,7 @@ function addTo(cells: Map<number, Cell>, number: number, cell: Cell): void {
   sum.count += cell.count;
   for (const [kind, measure] of measuresOf(cell)) measureIn(sum, kind).merge(measure);
   if (cell.shareCount !== undefined) sum.shareCount = (sum.shareCount ?? 0) + cell.shareCount;
+  if (cell.hasShare) sum.hasShare = true;
   if (cell.distinct === undefined) return;
   sum.distinct ??= new Distinct();
   sum.distinct.merge(cell.distinct);
@@ -97,7 +101,7 @@ export function totalOf({ cells }: Group): Cell {
 function rankOf(cell: Cell, sort: Plan['sort'], kind: Quantity['kind']): number | undefined {
   if (sort === 'count') return cell.count;
   if (sort === 'distinct') return cell.distinct?.count;
-  if (sort === 'share') return (cell.shareCount ?? 0) / cell.count;
+  if (sort === 'share') return cell.hasShare && (cell.shareCount ?? 0) / cell.count;
   const measure = cell.measures?.[kind];
   return typeof sort === 'number' ? measure?.percentiles([sort])[0] : measure?.summary[sort];
 }
@@ -146,6 +150,10 @@ export class Groups {
   /** That of most measured values. */
   get kind(): Quantity['kind'] {
     return mostFrequentKind(this.#measured);
+  }
+
+  get omissions(): ReturnType<typeof omissionsOf> {
+    return omissionsOf(this.#plan.field ?? '', this.#measured);
   }
 
   get percentileError(): number {
@@ -213,6 +221,7 @@ export class Groups {
       for (const quantity of quantities) this.#measure(cell, quantity, 1);
       for (const hash of hashes) this.#distinguish(cell, hash);
       if (isInShare) cell.shareCount = (cell.shareCount ?? 0) + 1;
+      if (this.#share?.appliesTo(entry)) cell.hasShare = true;
     }
     return true;
   }
@@ -236,7 +245,7 @@ export class Groups {
   #combinationsOf(entry: Entry): Group['by'][] {
     let combinations: Group['by'][] = [[]];
     for (const read of this.#readers) {
-      const values: (string | null)[] = [...new Set(read(entry).map(shortened))];
+      const values: (string | null)[] = [...new Set(read(entry).map(labelOf))];
       const most = Math.floor(GROUPS_OF_RECORD_MAX / combinations.length);
       if (values.splice(most).length > 0) this.isExact = false;
       if (values.length === 0) values.push(null);
@@ -246,12 +255,13 @@ export class Groups {
   }
 
   /** Buckets only widen, so times that shared one in a tally can stand for each other. */
-  #adderOf(group: Group, { quantity, hash, isInShare }: Common): AddCell {
+  #adderOf(group: Group, { quantity, hash, isInShare, hasShare }: Common): AddCell {
     return (timeMs, count) => {
       this.matches += count;
       this.#cover(timeMs);
       const cell = this.#count(group, timeMs, count);
       if (isInShare) cell.shareCount = (cell.shareCount ?? 0) + count;
+      if (hasShare) cell.hasShare = true;
       if (hash !== null) this.#distinguish(cell, hash);
       if (quantity === null) return;
       this.#measured[quantity.kind] += count;
@@ -260,7 +270,7 @@ export class Groups {
   }
 
   #groupAt(fields: readonly Coded[], row: number): Group {
-    return this.#groupOf(fields.map((one) => valueAt(one, row)).map((value) => value && shortened(value)));
+    return this.#groupOf(fields.map((one) => valueAt(one, row)).map((value) => value && labelOf(value)));
   }
 
   /** `columns` are the measured field, the distinct field and the share. Each is ABSENT if the plan lacks it. */
@@ -272,7 +282,8 @@ export class Groups {
       return {
         quantity: quantities[measured.codes?.[place] ?? 0] ?? null,
         hash: value === null ? null : hashOf(value),
-        isInShare: valueAt(share, place) === IN_SHARE,
+        isInShare: valueAt(share, place)?.includes(IN_SHARE) === true,
+        hasShare: valueAt(share, place)?.includes(APPLIES) === true,
       };
     };
   }

@@ -1,4 +1,6 @@
 // Sum, extremes and percentiles of numbers. It counts each different number, so percentiles are exact until the numbers are rounded.
+import type { SearchHint } from '../../contract/search.ts';
+import { grouped } from '../../lib/text.ts';
 import { type Quantity, quantityOf, unitOfField } from '../query/quantities.ts';
 
 /** The significant digits that numbers are rounded to in turn, and the relative error after each rounding. */
@@ -17,6 +19,24 @@ export const UNITS = { number: null, duration: 'ms', size: 'bytes' } as const;
 export function mostFrequentKind(counts: ByKind<number>): Quantity['kind'] {
   const kinds = ['number', 'duration', 'size'] as const;
   return kinds.reduce((best, kind) => (counts[kind] > counts[best] ? kind : best));
+}
+
+const KIND_NAMES = { number: 'plain numbers', duration: 'durations', size: 'sizes' } as const;
+
+/** `other` is what the values were to be compared with. */
+export function notComparedHint(field: string, count: number, other: string, isExact = true): SearchHint {
+  const values = `${isExact ? '' : 'At least '}${grouped(count)} ${count === 1 ? 'value' : 'values'} of ${field}`;
+  const detail = `${values} could not be compared with ${other}, because the unit differs or is missing.`;
+  return { code: 'not-compared', detail };
+}
+
+/** Says how many values a result leaves out, because it uses only the most frequent kind. */
+export function omissionsOf(field: string, counts: ByKind<number>): { hints?: SearchHint[] } {
+  const kind = mostFrequentKind(counts);
+  const omitted = counts.number + counts.duration + counts.size - counts[kind];
+  return omitted === 0
+    ? {}
+    : { hints: [notComparedHint(field, omitted, `the ${KIND_NAMES[kind]} in this result`)] };
 }
 
 /** JSON has no Infinity. */

@@ -12,7 +12,7 @@ import type { WalkParts } from '../scan/walk.ts';
 import { keysOf } from '../summaries/coded.ts';
 import { Selection } from '../summaries/selection.ts';
 import { type Aggregator, newestFirst } from './aggregator.ts';
-import { type ByKind, mostFrequentKind, quantityReaderOf, UNITS } from './measure.ts';
+import { type ByKind, mostFrequentKind, omissionsOf, quantityReaderOf, UNITS } from './measure.ts';
 
 /** So many rows are read at once, because each may wait for the bucket. */
 const ROWS_AT_ONCE = 8;
@@ -159,7 +159,12 @@ class Ranking implements Aggregator {
 
   result(): Aggregation {
     const kind = mostFrequentKind(this.#measured);
-    return { unit: UNITS[kind], measured: this.#measured[kind], matches: this.#matches };
+    return {
+      unit: UNITS[kind],
+      measured: this.#measured[kind],
+      matches: this.#matches,
+      ...omissionsOf(this.#field, this.#measured),
+    };
   }
 }
 

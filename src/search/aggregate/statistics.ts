@@ -64,18 +64,21 @@ export class Statistics extends Groups implements Aggregator {
     const ranked = this.ranked();
     // This runs for each bucket of each group, so plain statistics must not pay for another copy of their numbers.
     const isPlain = distinct === undefined && share === undefined;
-    const numbersOf = (cell: Cell = { count: 0 }): Numbers =>
-      isPlain ? this.#measuresOf(cell) : this.#numbersOf(cell);
-    const groups = ranked.slice(0, limit).map((group) => ({
-      by: group.by,
-      ...numbersOf(totalOf(group)),
-      ...(timing && {
-        buckets: buckets.map((bucket) => ({
-          time: bucket * stepMs,
-          ...numbersOf(group.cells.get(bucket)),
-        })),
-      }),
-    }));
+    const groups = ranked.slice(0, limit).map((group) => {
+      const total = totalOf(group);
+      const numbersOf = (cell: Cell = { count: 0 }): Numbers =>
+        isPlain ? this.#measuresOf(cell) : this.#numbersOf(cell, total);
+      return {
+        by: group.by,
+        ...numbersOf(total),
+        ...(timing && {
+          buckets: buckets.map((bucket) => ({
+            time: bucket * stepMs,
+            ...numbersOf(group.cells.get(bucket)),
+          })),
+        }),
+      };
+    });
     return {
       unit: UNITS[this.kind],
       ...(timing && { stepMs }),
@@ -84,10 +87,12 @@ export class Statistics extends Groups implements Aggregator {
       exact: this.isExact,
       percentileError: this.percentileError,
       matches: this.matches,
+      ...this.omissions,
     };
   }
 
-  #numbersOf(cell: Cell): Numbers {
+  /** The whole group decides whether its buckets have a share, because a field such as `error` may be only in rare lines. */
+  #numbersOf(cell: Cell, { hasShare }: Cell): Numbers {
     const { count, distinct, shareCount = 0 } = cell;
     return {
       ...this.#measuresOf(cell),
@@ -97,7 +102,7 @@ export class Statistics extends Groups implements Aggregator {
       }),
       ...(this.#output.share !== undefined && {
         shareCount,
-        ...(count > 0 && { share: shareCount / count }),
+        ...(count > 0 && hasShare && { share: shareCount / count }),
       }),
     };
   }

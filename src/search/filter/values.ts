@@ -11,6 +11,7 @@ import { invalidQuery, type Term } from '../query/syntax.ts';
 import { allOf, anyOf, MAYBE, needleOf, type Prefilter } from '../records/prefilter.ts';
 import { fold, hasPhrase, isLetterAt, type Word, wordsOf } from '../words.ts';
 import { Literal } from './literal.ts';
+import { watched } from './other-units.ts';
 
 export { type Quantity, quantityOf } from '../query/quantities.ts';
 
@@ -272,5 +273,5 @@ function rangeTest(term: Extract<Term, { kind: 'range' }>): (value: string) => b
   const bounds = [low, high].flatMap((bound) => bound?.value ?? []);
   const scale = scaleOf(bounds, field ?? '');
   if (scale === null) throw invalidQuery(position, 'give both ends of the range a unit');
-  return between(low, high, scale);
+  return between(low, high, watched(term, scale));
 }

@@ -119,7 +119,16 @@ export type Output =
   /** Without `by`, by level. */
   | ({ readonly kind: 'counts'; readonly by?: { readonly field: string; readonly limit: number } } & Timing)
   /** Why the query may have no match, or miss some in the period. */
-  | ({ readonly kind: 'hints'; readonly isEmpty: boolean } & Period)
+  | ({
+      readonly kind: 'hints';
+      readonly isEmpty: boolean;
+      /** The fields that were to be counted or measured, and of which the result has no value. */
+      readonly unseen?: readonly string[];
+      /** The second query of statistics. It `isUnseen` if no group has a share. */
+      readonly share?: { readonly query: string; readonly isUnseen: boolean } | undefined;
+      /** The search had more topics than these hints look at. */
+      readonly lacksTopics?: boolean;
+    } & Period)
   /** It brings its own queries. */
   | { readonly kind: 'logql'; readonly logqlRequest: LogqlRequest }
   | { readonly kind: 'values'; readonly field: string; readonly limit: number }

@@ -3,9 +3,11 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
 import { ROUNDS } from '../../../src/alerts/ledger.ts';
+import { Matches } from '../../../src/alerts/matches.ts';
 import { createSenderMetrics } from '../../../src/alerts/metrics.ts';
 import { SearchAlerts } from '../../../src/alerts/search-alerts.ts';
 import { Searches } from '../../../src/alerts/searches.ts';
+import { Selection } from '../../../src/alerts/selection.ts';
 import { ClientError } from '../../../src/client/index.ts';
 
 const WORDING = { sender: 'me', topics: ['pods*'], omitsCause: false };
@@ -147,4 +149,41 @@ test('a lost permission ends no alert', async (t) => {
   matches = [];
   t.mock.timers.tick(600_000);
   assert.deepEqual(await rounds(10), ['cart']);
+});
+
+test('a search with an unknown field is reported, and still fires and resolves', async (t) => {
+  t.mock.timers.enable({ apis: ['Date'], now: Date.now() });
+  const search = { ...SEARCH, query: 'levl:error OR declined' };
+  const detail = 'No record has the field levl. Did you mean level?';
+  let hints = [{ code: 'unknown-field', detail }];
+  let groups = [{ by: [null, 'shop', 'cart'], count: 1, buckets: [{ time: 0, count: 1 }] }];
+  const client = {
+    async searchStats({ query }) {
+      if (query !== search.query) return { complete: true, exact: true, groups, groupCount: groups.length };
+      if (hints === null) throw new Error('busy');
+      return { hints };
+    },
+    async *search() {},
+  };
+  const selection = new Selection({ query: '', topics: ['pods*'] });
+  const matches = new Matches(search, client, selection, new AbortController().signal);
+  matches.requireReadable = async () => {};
+  const alerts = new SearchAlerts([search], WORDING);
+  const metrics = createSenderMetrics({ version: '0', node: '0' });
+  let noted: string;
+  const searches = new Searches([matches], alerts, { note: (_, text) => (noted = text) }, metrics);
+  async function rounds(count: number) {
+    for (let done = 0; done < count; done += 1) {
+      t.mock.timers.tick(30_000);
+      await Promise.all(searches.start());
+    }
+    const [{ value }] = (await metrics.searchUnknownFields.get()).values;
+    return [alerts.outgoing(Date.now()).firing.map(nameOf), value, noted];
+  }
+  const doubt = `The search Declined runs, but may never match as intended. ${detail}`;
+  assert.deepEqual(await rounds(1), [['cart'], 1, doubt]);
+  [groups, hints] = [[], null];
+  assert.deepEqual(await rounds(WINDOW_ROUNDS + 1), [[], 1, doubt]);
+  hints = [];
+  assert.deepEqual(await rounds(1), [[], 0, 'The search Declined works']);
 });

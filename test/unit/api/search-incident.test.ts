@@ -239,7 +239,7 @@ describe('patterns', () => {
   });
 });
 
-it('an empty answer has hints on every route, and another answer has none', async () => {
+it('an empty answer has hints on every route, and a correct query has none', async () => {
   const hints = [
     {
       code: 'unknown-field',
@@ -252,7 +252,7 @@ it('an empty answer has hints on every route, and another answer has none', asyn
     assert.deepEqual((await search(`search?${asked}&sort=${sort}`)).end.hints, hints);
   for (const route of ['counts?', 'values?field=a&', 'stats?', 'fields?', 'patterns?'])
     assert.deepEqual((await json(`search/${route}${asked}`)).hints, hints, route);
-  for (const other of [`${asked}+OR+miss`, 'topic=shop-*&q=trace:t1&since=1m']) {
+  for (const other of ['topic=shop-*&q=trace:t9+OR+miss', 'topic=shop-*&q=trace:t1&since=1m']) {
     assert.equal((await search(`search?${other}`)).end.hints, undefined);
     assert.equal((await json(`search/counts?${other}`)).hints, undefined);
   }

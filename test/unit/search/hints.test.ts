@@ -57,6 +57,7 @@ const MISTAKEN = {
     'severity:error': 'level:error',
     '(ns:shop) AND pod:="cart-0"': '(namespace:shop) AND pod:="cart-0"',
     'colour:red': null,
+    'nothing -staus:1': 'nothing -status:1',
   },
   'unknown-source': {
     'namespace:shpo': 'namespace:shop',
@@ -137,7 +138,7 @@ const CORRECT = [
   'latency:>100',
   'user:zed,bob',
   'user:>zed',
-  'nothing -staus:1',
+  'nothing -status:1',
   'order=7',
   'localhost:8080',
   'Cart.java:42',

@@ -1,0 +1,183 @@
+// An answer with matches says which fields are unknown and which values it has left out, and keeps long values apart.
+import assert from 'node:assert/strict';
+import { after, before, describe, it } from 'node:test';
+import { hintsOf } from '../../../src/api/search/query-hints.ts';
+import { ALWAYS, loggerOf, NEVER, rows } from '../../support/search-engine.ts';
+import { ModelTopic } from '../../support/search-model.ts';
+
+const STATS = { kind: 'stats', by: [], field: null, percents: [], sort: 'count', limit: 10, timing: null };
+const stats = (more) => ({ ...STATS, ...more });
+const COUNTS = { kind: 'counts', buckets: 1, span: [] };
+const RANKING = { kind: 'ranking', isLowest: false, limit: 3 };
+const sqlOf = (table) => `select ${'amount, '.repeat(40)}id from ${table}`;
+const LINES = [
+  { level: 'error', service: 'web', status: 503, took: '1500ms', trace_id: 'a', msg: 'failed' },
+  { level: 'info', service: 'web', status: 200, took: 2500, msg: 'done' },
+  { level: 'info', service: 'api', status: 200, took: 20, msg: 'done' },
+  { level: 'info', service: 'api', status: 200, took: 30, msg: 'done' },
+  { level: 'info', service: 'api', status: 200, took: '2s', msg: 'done' },
+  { service: 'db', sql: sqlOf('orders'), took: '-', msg: 'query' },
+  { service: 'db', sql: sqlOf('orders'), msg: 'query' },
+  { service: 'db', sql: sqlOf('users'), msg: 'query' },
+];
+
+function loggerWith(lines) {
+  const topic = new ModelTopic(1);
+  for (const line of lines)
+    topic.append([{ partition: 0, laterMs: 1, codec: 'none', records: [{ value: JSON.stringify(line) }] }]);
+  return loggerOf(topic);
+}
+
+/** As the routes do it. `searches` counts those for the hints. */
+async function ask(logger, query, output = rows(10), period = ALWAYS) {
+  const parsed = { query, output, ...period, isBackward: true, positions: null, timeoutMs: 600_000 };
+  const answer = await logger.search(parsed);
+  let searches = 0;
+  const open = (request) => {
+    searches += 1;
+    return logger.open(request);
+  };
+  const isEmpty = (answer.matches ?? answer.hits.length) === 0;
+  const found = await hintsOf({ times: logger.times, open }, logger.scope, parsed, isEmpty, NEVER, answer);
+  const hints = [...(answer.hints ?? []), ...(found.hints ?? [])];
+  return { ...answer, searches, hints, details: hints.map(({ detail }) => detail) };
+}
+
+const unknown = (field, nearest) => ({
+  code: 'unknown-field',
+  detail: `No record has the field ${field}.${nearest ? ` Did you mean ${nearest}?` : ''}`,
+});
+const notCompared = (values, other) => ({
+  code: 'not-compared',
+  detail: `${values} of took could not be compared with ${other}, because the unit differs or is missing.`,
+});
+
+for (const isIndexed of [false, true])
+  describe(isIndexed ? 'with an index' : 'without an index', () => {
+    const logger = loggerWith(LINES);
+    before(() => isIndexed && logger.index());
+    after(() => logger[Symbol.dispose]());
+
+    it('a negated or alternative field is checked beside matches', async () => {
+      for (const query of [
+        '-staus:200',
+        'NOT staus:*',
+        'staus!=200',
+        'done OR staus:>=500',
+        'NOT (staus:200 AND done)',
+      ]) {
+        const better = query.replace('staus', 'status');
+        assert.deepEqual((await ask(logger, query)).hints, [
+          { ...unknown('staus', 'status'), query: better },
+        ]);
+      }
+      assert.deepEqual((await ask(logger, 'done -colour:red')).hints, [unknown('colour')]);
+    });
+
+    it('each field of an aggregation is checked', async () => {
+      for (const [output, hint] of [
+        [stats({ by: ['level', 'servce'] }), unknown('servce', 'service')],
+        [stats({ distinct: 'TraceID' }), unknown('TraceID', 'trace_id')],
+        [stats({ field: 'tok' }), unknown('tok', 'took')],
+        [stats({ share: 'levl:error' }), unknown('levl', 'level')],
+        [{ ...COUNTS, by: { field: 'colour', limit: 5 } }, unknown('colour')],
+        [{ kind: 'values', field: 'staus', limit: 5 }, unknown('staus', 'status')],
+        [{ ...RANKING, field: 'tok' }, unknown('tok', 'took')],
+      ])
+        assert.deepEqual((await ask(logger, '', output)).hints, [hint]);
+    });
+
+    it('a field that only other lines have, a named group and an exclusion get no hint', async () => {
+      for (const [query, output] of [
+        ['service:db -status:200'],
+        ['service:db', stats({ by: ['status'], distinct: 'trace_id', share: 'status:500' })],
+        ['/(?<verb>done)(?<never>x)?/', stats({ by: ['never'], share: 'verb:done' })],
+        ['NOT (event:="audit" AND action:*)'],
+        ['done OR db=5432 OR localhost:8080'],
+      ])
+        assert.deepEqual((await ask(logger, query, output)).hints, [], query);
+    });
+
+    it('an answer that proves its fields needs no further search', async () => {
+      for (const [query, output] of [
+        ['status:200 done'],
+        ['service:web OR -pod:a'],
+        ['', stats({ by: ['status', 'cluster'], distinct: 'trace_id', share: 'level:error' })],
+      ])
+        assert.equal((await ask(logger, query, output)).searches, 0, query);
+    });
+
+    it('a group has a share only if one of its lines has the field', async () => {
+      for (const [share, expected] of Object.entries({
+        'status:>=500': { web: 0.5, api: 0 },
+        'status=503': { web: 0.5, api: 0 },
+        'level:error': { web: 0.5, api: 0 },
+        '-status:200': { web: 0.5, api: 0 },
+        'status:200 -trace_id:a': { web: 0.5, api: 1 },
+        'status:503 OR sql:users': { web: 0.5, db: 1 / 3, api: 0 },
+        'service:web staus:503': {},
+        'trace_id:*': { web: 0.5, api: 0, db: 0 },
+        'status:503 OR failed': { web: 0.5, api: 0, db: 0 },
+      })) {
+        const { groups } = await ask(logger, '', stats({ by: ['service'], share, sort: 'share' }));
+        const shares = groups.filter((group) => 'share' in group);
+        assert.deepEqual(Object.fromEntries(shares.map((one) => [one.by[0], one.share])), expected, share);
+        assert.deepEqual(groups.slice(0, shares.length), shares, share);
+      }
+    });
+
+    it('a range counts the values of another unit among the lines that it decides about', async () => {
+      for (const [query, hints, output] of [
+        ['took:>1000', [notCompared('2 values', '1000')]],
+        ['took:>1000', [notCompared('2 values', '1000')], COUNTS],
+        ['NOT took:>1000', [notCompared('2 values', '1000')]],
+        ['took:>1s', [notCompared('3 values', '1s')]],
+        ['took:>1000 service:api', [notCompared('1 value', '1000')]],
+        ['took:>1000 OR status:503', [notCompared('1 value', '1000')]],
+        ['service:web', [notCompared('1 value', '1000')], stats({ share: 'took:>1000' })],
+        ['took:>1000 service:web status:200', []],
+        ['status:>=500', []],
+      ])
+        assert.deepEqual((await ask(logger, query, output)).hints, hints, query);
+      assert.deepEqual((await ask(logger, 'took:>1000', COUNTS, { sinceMs: 0, untilMs: 1 })).hints, []);
+    });
+
+    it('a ranking and statistics count the values of another unit', async () => {
+      for (const output of [{ ...RANKING, field: 'took' }, stats({ field: 'took' })]) {
+        const expected = [notCompared('2 values', 'the plain numbers in this result')];
+        assert.deepEqual((await ask(logger, '', output)).hints, expected);
+        assert.deepEqual((await ask(logger, 'service:db', output)).hints, []);
+      }
+    });
+
+    it('values that begin with the same 256 characters stay apart', async () => {
+      const answerOf = (output) => ask(logger, 'sql:*', output);
+      const { values } = await answerOf({ kind: 'values', field: 'sql', limit: 5 });
+      const labels = values.map(({ value }) => value);
+      assert.deepEqual(
+        values.map(({ count }) => count),
+        [2, 1],
+      );
+      for (const label of labels)
+        assert.ok(label.length === 256 && label.startsWith(sqlOf('').slice(0, 240)));
+      const { groups } = await answerOf(stats({ by: ['sql'] }));
+      assert.deepEqual(
+        groups.map(({ by }) => by[0]),
+        labels,
+      );
+      assert.deepEqual((await answerOf({ ...COUNTS, by: { field: 'sql', limit: 5 } })).series, labels);
+      assert.equal((await answerOf(stats({ distinct: 'sql' }))).groups[0].distinct, 2);
+    });
+  });
+
+it('in a long log, an old field is not called unknown, and a count is a lower bound', async () => {
+  const pad = 'x'.repeat(5000);
+  const recent = Array.from({ length: 600 }, (_, at) => ({ took: at % 2 ? '1s' : 2000, pad }));
+  using logger = loggerWith([{ rare: 1 }, ...recent]);
+  assert.deepEqual((await ask(logger, '-rare:2')).details, []);
+  assert.deepEqual((await ask(logger, '', stats({ by: ['rare'] }))).details, []);
+  assert.deepEqual((await ask(logger, 'took:*', stats({ by: ['rare'] }))).details, [
+    'None of the newest records has the field rare.',
+  ]);
+  assert.match((await ask(logger, 'took:>1000')).details[0], /^At least \d+ values of took /);
+});
