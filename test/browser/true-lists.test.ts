@@ -75,7 +75,10 @@ describe('what the Logs view says is true', () => {
   /** Gives these hints to the answers of the routes that match. The rows have the route `search`. */
   const addHints = (page: Page, routes: string, hints: readonly object[], change = (answer) => answer) =>
     page.route(new RegExp(`/(?:${routes})\\?`), async (route) => {
-      const lines = (await (await route.fetch()).text()).trim().split('\n');
+      const response = await route.fetch();
+      // A busy logger refuses a count, and the page asks again.
+      if (!response.ok()) return route.fulfill({ response });
+      const lines = (await response.text()).trim().split('\n');
       const last = JSON.parse(lines.pop());
       const changed = last.end ? { end: { ...last.end, hints } } : change({ ...last, hints });
       await route.fulfill({ body: `${[...lines, JSON.stringify(changed)].join('\n')}\n` });
