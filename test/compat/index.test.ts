@@ -80,11 +80,9 @@ for (const place of ['on the volume', 'in the bucket'])
     logger.engine = new Engine((...wanted) => topic.read(...wanted), options);
     await logger.index();
     await logger.upload();
-    const found = await logger
-      .restart()
-      .search({
-        query: 'paid',
-        output: { kind: 'counts', by: { field: 'pod', limit: 9 }, buckets: 1, span: [] },
-      });
+    const found = await logger.restart().search({
+      query: 'paid',
+      output: { kind: 'counts', by: { field: 'pod', limit: 9 }, buckets: 1, span: [] },
+    });
     assert.partialDeepStrictEqual(found, { matches: 50, readBytes: 0 });
   });
