@@ -65,12 +65,16 @@ async function search(
   return { ...answer, trouble, ...(hints.length > 0 && { hints }) };
 }
 
+/** Whether the topic may have had lines of the row's workload. The example shows where a pod's lines are stored. */
+function mayHoldLinesOf({ namespace, example }: TroubleRow, topic: string): boolean {
+  const [place, known] = [podPlaceOf(topic), podPlaceOf(example?.topic ?? '')];
+  if (known !== null && place?.shared !== known.shared) return false;
+  return !place?.namespace || place.namespace === namespace;
+}
+
 /** Trouble is new only if kept lines show that it was absent at the start of the period. */
 function afterDeletions(row: TroubleRow, deletions: readonly Deletion[], sinceMs: number): TroubleRow {
-  const own = deletions.find(({ topic }) => {
-    const namespace = podPlaceOf(topic.name)?.namespace;
-    return !namespace || namespace === row.namespace;
-  });
+  const own = deletions.find(({ topic }) => mayHoldLinesOf(row, topic.name));
   if (own === undefined) return row;
   const orEarlier = row.orEarlier || Math.abs(row.since - own.timeMs) < EDGE_MS;
   return { ...row, orEarlier, new: row.new && !orEarlier && own.timeMs <= sinceMs };

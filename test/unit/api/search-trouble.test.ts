@@ -88,6 +88,19 @@ test('trouble that shows in the oldest kept lines is not called new', async (t) 
   assert.deepEqual(await stateOf(), [[false, true]]);
 });
 
+test('trouble stays new if only a topic without its lines has lost some', async (t) => {
+  const { url, service, crash } = await setUp(t);
+  await service.topics.create('orders', { settings: { 'otlp.format': 'line' } });
+  await crash('mailer', 'orders');
+  const newAfterTrimOf = async (topic: string) => {
+    await send(`${url}/api/v1/topics/${topic}/records?below=1`, { method: 'DELETE' });
+    const { trouble } = JSON.parse((await send(`${url}/api/v1/search/trouble?topic=*`)).text);
+    return Object.fromEntries(trouble.map((row) => [row.workload, row.new]));
+  };
+  assert.deepEqual(await newAfterTrimOf('orders'), { cart: true, mailer: false });
+  assert.deepEqual(await newAfterTrimOf('pods'), { cart: false, mailer: false });
+});
+
 test('an answer names the topics to which it is limited', async (t) => {
   const { url } = await setUp(t);
   const checkedIn = async (topic: string) =>
