@@ -5,7 +5,7 @@ import { inOrder } from '../display/line.js';
 import { byId, element } from './dom.js';
 import { escaped, quoted } from './filters.js';
 import { count } from './format.js';
-import { isFilterable } from './navigation.js';
+import { isGroupFilterable } from './navigation.js';
 import { summaryOf } from './search.js';
 
 /** @import { SearchFields, SearchValues } from '../contract/search.ts' */
@@ -166,7 +166,7 @@ async function valuesLike(name, part) {
       name,
       summaryOf('values', scope, { field: name, ...VALUES }, AbortSignal.timeout(5000)).catch(() => null),
     );
-  const known = (await values.get(name))?.values.filter(({ value }) => isFilterable(name, value)) ?? [];
+  const known = (await values.get(name))?.values.filter(({ value }) => isGroupFilterable(name, value)) ?? [];
   // Without `=`, a word would also find the values that contain it.
   const isWhole = (/** @type {string} */ value) =>
     /^(?:level|service):[\w-]+$|:\d+$/.test(`${name}:${value}`);

@@ -5,7 +5,7 @@ import { inOrder } from '../display/line.js';
 import { byId, element, fill, onClick, say, svgElement } from './dom.js';
 import { hasTwin } from './filters.js';
 import { count, moment, span, tick, zone } from './format.js';
-import { filterButton, go, isFilterable, viewButton } from './navigation.js';
+import { filterButton, go, isGroupFilterable, viewButton } from './navigation.js';
 import { roundUp } from './series.js';
 import { between } from './view.js';
 
@@ -244,7 +244,7 @@ function straysOf({ period }) {
 function keyOf({ name, colour, filter, total, isEstimate }, { format, series }) {
   const values = series.map((one) => one.filter?.value);
   const label =
-    filter !== null && isFilterable(filter.name, filter.value)
+    filter !== null && isGroupFilterable(filter.name, filter.value)
       ? filterButton({ ...filter, isCased: hasTwin(filter.value, values) }, name, 'name')
       : inOrder(name);
   return element(

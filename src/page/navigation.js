@@ -62,6 +62,9 @@ export function viewButton(label, text, className, change) {
 /** @param {string} name @param {string} value */
 export const isFilterable = (name, value) => name !== '' && FILTERABLE.test(name + value);
 
+/** As `isFilterable`, for a value that the API has counted. It cuts longer ones, so a filter would not find them. @param {string} name @param {string} value */
+export const isGroupFilterable = (name, value) => value.length < 256 && isFilterable(name, value);
+
 /** A button that narrows the query. @param {Filter} filter @param {string} text @param {string} className */
 export function filterButton(filter, text, className) {
   const label = inOrder(`${filter.isExcluded ? 'Hide' : 'Only'} ${filter.name}: ${filter.value}`);

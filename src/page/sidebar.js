@@ -8,7 +8,7 @@ import { learnFields } from './completion.js';
 import { byId, element, fill, say } from './dom.js';
 import { hasTwin } from './filters.js';
 import { count } from './format.js';
-import { currentView, filterSigns, toggledColumn, viewButton } from './navigation.js';
+import { currentView, filterSigns, isGroupFilterable, toggledColumn, viewButton } from './navigation.js';
 import { summaryOf, wholeSummaryOf } from './search.js';
 import { clearSources, loadSources, makeSources, showSources } from './sources.js';
 import { showChoices } from './statistics.js';
@@ -169,12 +169,11 @@ function itemsOf(field) {
   const listed = all.values.map(({ value }) => value);
   return all.values.map(({ value, count: matches }) => {
     const label = element('span', { className: 'value' }, ...counted(value, { ...amount, matches }));
-    // The API cuts longer values, so a filter would not find them.
     return element(
       'li',
       {},
       label,
-      ...(value.length < 256 ? filterSigns(name, value, hasTwin(value, listed)) : []),
+      ...(isGroupFilterable(name, value) ? filterSigns(name, value, hasTwin(value, listed)) : []),
     );
   });
 }

@@ -7,7 +7,7 @@ import { hasSeveralClusters } from './clusters.js';
 import { byId, element, fill } from './dom.js';
 import { requiredIn, withoutFilters, withPicks } from './filters.js';
 import { count } from './format.js';
-import { currentView, filterButton, go, isFilterable, typedQuery, viewButton } from './navigation.js';
+import { currentView, filterButton, go, isGroupFilterable, typedQuery, viewButton } from './navigation.js';
 import { TIMEOUT_MAX_MS, wholeSummaryOf } from './search.js';
 
 /** @import { SearchValues } from '../contract/search.ts' */
@@ -128,7 +128,7 @@ function listOf(name, { values, exact, complete }) {
 
 /** @param {string} name @param {string} value @param {boolean} isPicked @param {Parameters<typeof counted>[1]} amount */
 function itemOf(name, value, isPicked, amount) {
-  if (!isFilterable(name, value))
+  if (!isGroupFilterable(name, value))
     return element('li', {}, element('span', { className: 'value' }, ...counted(value, amount)));
   const picking = (/** @type {string[]} */ values) => ({
     q: withPicks(widened(typedQuery(), name), name, values),

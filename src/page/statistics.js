@@ -6,7 +6,7 @@ import { noMatchText, shortfallNote } from './coverage.js';
 import { byId, element, fill, say } from './dom.js';
 import { escaped, groupNamesIn, hasTwin, withFilter, withTerm } from './filters.js';
 import { count, measure } from './format.js';
-import { currentView, filterButton, go, isFilterable, typedQuery, viewButton } from './navigation.js';
+import { currentView, filterButton, go, isGroupFilterable, typedQuery, viewButton } from './navigation.js';
 import { STATUS_FIELDS } from './requests.js';
 import { offerSorting } from './rows.js';
 import { wholeSummaryOf } from './search.js';
@@ -216,9 +216,8 @@ function numberOf(group, statistic, { by, field: measured, share: second, unit, 
   if (statistic === 'share') return shareText(amount);
   const isMatching = statistic === 'matching';
   const text = isMatching ? count(amount) : measure(amount, unit);
-  // The API cuts longer values, so a filter would not find them.
   const isSelectable = group.by.every(
-    (value, at) => value === null || (value.length < 256 && isFilterable(by[at] ?? '', value)),
+    (value, at) => value === null || isGroupFilterable(by[at] ?? '', value),
   );
   if (!isSelectable || !(isMatching ? amount > 0 : THRESHOLDS.includes(statistic))) return text;
   const terms = by.map((name, at) => {
@@ -248,7 +247,7 @@ function groupCell(name, filter) {
   return element(
     'th',
     { scope: 'row' },
-    isFilterable(name, filter.value) ? filterButton(filter, text, 'name') : inOrder(text),
+    isGroupFilterable(name, filter.value) ? filterButton(filter, text, 'name') : inOrder(text),
   );
 }
 

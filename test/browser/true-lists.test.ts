@@ -185,6 +185,25 @@ describe('what the Logs view says is true', () => {
     assert.equal(await queryOf(page).inputValue(), 'user:="ann"');
   });
 
+  it('offers no filter for a value that the API has cut, because it would find nothing', async (t) => {
+    const values = ['a'.repeat(255), 'b'.repeat(300)];
+    await send(
+      'statements',
+      values.map((sql, at) => line(NOON_MS + at, `line ${at}`, { sql })),
+    );
+    const page = await open(t, '?topic=statements&since=all&by=sql&show=statistics');
+    for (const within of ['#statistics', '#levels']) {
+      await page
+        .locator(within)
+        .getByText(/^b+…\w+/)
+        .first()
+        .waitFor();
+      assert.equal(await page.locator(within).getByRole('button', { name: 'Only sql: b' }).count(), 0);
+    }
+    await page.locator('#statistics').getByRole('button', { name: 'Only sql: a' }).click();
+    await has(page, '#levels b', ['1 match']);
+  });
+
   const PERIOD = `since=${NOON_MS}&until=${NOON_MS + HOUR_MS}`;
   const DELETED = { code: 'deleted-period', detail: 'Lines were deleted.', time: NOON_MS + HOUR_MS / 2 };
   const CAVEATS = [
