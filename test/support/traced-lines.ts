@@ -15,6 +15,8 @@ export const TRACED_LINES = {
   'panic: no cart=7\n\nmain.f()\n\t/app/a.go:12 +0x1d fp=0xc0 sp=0xb0 pc=0x4a': ['cart=7'],
   "failed cart=7\nStack trace:\n#0 /app/a.php(3): run('set user=%d')": ['cart=7'],
   'settings:\n    user=ann\n    port=80': ['user=ann', 'port=80'],
+  'giving up\n  at try=3 host=db.example.com:5432': ['try=3', 'host=db.example.com:5432'],
+  'failed\nhost=db:5432\nSELECT id=7\n   ^': ['host=db:5432', 'id=7'],
   'giving up\n  at least retries=3 by 12:30\n  File size=7': ['retries=3', 'size=7'],
   'failed err="no\n\tat f a=1 (A.kt:1)\n" user=ann': ['err=no\n\tat f a=1 (A.kt:1)\n', 'user=ann'],
 };

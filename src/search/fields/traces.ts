@@ -31,11 +31,13 @@ export function levelWithTrace(level: Level | null, text: string): Level | null 
   return hasTrace || IS_CRASH.test(text) || (level === null && IS_FAILURE.test(text)) ? 'error' : level;
 }
 
+/** Follows the location of a frame. `host=db.example.com:5432` is none. */
+const NO_PAIR = raw`(?<!(?:^|\s)[\w.@-]+=\S*)`;
 const FRAME = new RegExp(
   `^(?:${anyOf({
     'Python, with its source lines, also in a group or from loguru': raw`([ |]{0,64})[ >] File "[^"\n]*", line \d+.*(?:\r?\n\1 {3}.*)*`,
-    'Java, .NET and Node.js': raw`[ \t]+at \S.*(?:\.\w+|<anonymous>):(?:line |\d+:)?\d+\)?$`,
-    'the source line of Node.js': raw`\S+:\d+\r?\n.*\r?\n[ \t]*\^`,
+    'Java, .NET and Node.js': raw`[ \t]+at \S.*(?:\.\w+|<anonymous>):(?:line |\d+:)?\d+\)?$${NO_PAIR}`,
+    'the source line of Node.js': raw`\S+:\d+${NO_PAIR}\r?\n.*\r?\n[ \t]*\^`,
     Go: raw`\t\S+\.(?:go|s):\d+ .*`,
     PHP: raw`#\d+ \S+\(\d+\): .*`,
   })})`,
