@@ -27,6 +27,9 @@ export const MEASUREMENT_LINES = [
   'ValError: 0.3, split=test',
   'DriftError: 0.3 m/s max=5',
   'TrainError: NaN',
+  'PositionError: 0.3 [m]',
+  'PositionError: 0.3, ts=2026-01-31T12:00:00Z',
+  'ValError: 0.3, size: 5 MB, elapsed: 2 min',
   'tests.Failed: 3, Passed: 5',
   'DisplayError: false, Verbose: true',
 ];
@@ -38,6 +41,8 @@ export const FAILURES_WITH_VALUES = [
   'PaymentDeclinedError: 19.99 (order 17)',
   'PaymentDeclinedError: 19.99, reason: card declined',
   'QuorumError: 1 of 3',
+  'UploadError: 5 MB',
+  'UploadError: 0.3, size: 5 MB refused',
   'IllegalStateException: disabled',
   'IllegalStateException: disabled, retry=false',
   'FeatureError: off',

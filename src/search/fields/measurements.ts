@@ -9,6 +9,8 @@ const NUMBER = raw`${SIGN}\d+(?:,\d{3})*(?:\.\d+)?(?:[eE][-+]?\d+)?`;
 const UNIT =
   '(?:[%°][CF]?|[nuµmck]?[msgVA]|px|pp[mb]|dB|k?Hz|deg(?:rees)?|m?rad|percent|pixels|meters)(?:/s)?';
 const QUANTITY = `${NUMBER}(?: ?${UNIT})?`;
+/** Sizes and longer durations show no measurement, as in `UploadError: 5 MB`, but may follow one. */
+const ANY_UNIT = `(?:${UNIT}|[kKMGT]i?B|bytes|sec(?:onds)?|min|h)`;
 const NAME = raw`[\w.@/-]{1,64}`;
 /** The name of the next value, as in `, R2: 0.91`. */
 const NEXT = raw`(?:(?: ?[,;|] ?| - )(?:${NAME} )?|[ \t]+)${NAME}(?:: *| ?= ?)`;
@@ -17,8 +19,8 @@ const NEXT = raw`(?:(?: ?[,;|] ?| - )(?:${NAME} )?|[ \t]+)${NAME}(?:: *| ?= ?)`;
 const VALUES = new RegExp(
   [
     raw`^${SWITCH}(?=${NEXT}${SWITCH}\b)`,
-    raw`(?:${NEXT}|[([](?:${NAME}(?:: *| ?= ?)|(?:min|max|mean|avg|std) ))(?:${QUANTITY}(?!\w)|[^\s,;|]+)`,
-    raw`(?<!\w)(?:${QUANTITY}|${anyCase('nan')})(?!\w)`,
+    raw`(?:${NEXT}|[([](?:${NAME}(?:: *| ?= ?)|(?:min|max|mean|avg|std) ))(?:${NUMBER} ${ANY_UNIT}\b|${QUANTITY}(?![^\s,;|)\]])|[^\s,;|]+)`,
+    raw`(?<!\w)(?:${NUMBER} ?(?:${ANY_UNIT}|[([]${ANY_UNIT}[)\]])|${QUANTITY}|${anyCase('nan')})(?!\w)`,
     raw`[ \t]+(?=[ \t])`,
   ].join('|'),
   'g',
