@@ -18,6 +18,7 @@ const NO_ERROR = /^(?:\P{L}*|null|<nil>|none|true|false)$/iu;
 function causeReaderOf(mask: (text: string) => string): PatternReader {
   const ingredientOf = (fields: string, needsTrace: boolean): Ingredient => ({
     fields: fields.split(' '),
+    seesPairs: true,
     read(value, isIndexed) {
       const hasLines = value.includes('\n');
       // Placeholders hide words that tell the lines of a trace apart.

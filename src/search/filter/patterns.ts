@@ -21,6 +21,8 @@ export const patternQueryOf = (pattern: string): string => `${PATTERN_FIELD}:${q
 export interface Ingredient {
   /** Embedded fields do not count: the mask of the message shows them, and saved queries name that pattern. */
   readonly fields: readonly string[];
+  /** Whether a text pair after a space counts too, as in `failed err=timeout, id=7`. */
+  readonly seesPairs?: boolean;
   /** Null for a value that is not of this kind, and undefined if a placeholder hides what matters. */
   readonly read: (value: string, isIndexed: boolean) => string | null | undefined;
 }
@@ -95,27 +97,38 @@ const UNREAD = -1;
 class IndexedIngredient {
   readonly values: (string | null | undefined)[] = [null, undefined];
   readonly #numbers = new Map<string, number>();
-  readonly #read: Ingredient['read'];
   readonly #valuesMax: number;
-  readonly #columns: readonly { codes: Uint16Array; numbers: Int16Array; textOf: (code: number) => string }[];
+  readonly #columns: readonly {
+    codes: Uint16Array;
+    numbers: Int16Array;
+    valueAt: (code: number) => Values[number];
+  }[];
 
   /** Throws DamagedBlock, which `numberAt` never does. */
-  constructor(block: OpenBlock, { fields, read }: Ingredient, valuesMax: number) {
+  constructor(block: OpenBlock, { fields, seesPairs, read }: Ingredient, valuesMax: number) {
     this.#valuesMax = valuesMax;
-    this.#read = read;
-    this.#columns = [...new Set(fields.flatMap((field) => block.ownColumnsOf(field)))].map((column) => {
-      const numbers = new Int16Array(column.size).fill(UNREAD);
-      numbers[MISSING] = ABSENT;
-      numbers[OVERFLOW] = UNDECIDED;
-      return { codes: column.codes, numbers, textOf: textsOf(block, column) };
-    });
+    const paired = seesPairs ? fields.flatMap((field) => block.pairColumnsOf(field)) : [];
+    this.#columns = [...new Set(fields.flatMap((field) => block.ownColumnsOf(field))), ...paired].map(
+      (column) => {
+        const numbers = new Int16Array(column.size).fill(UNREAD);
+        numbers[MISSING] = ABSENT;
+        numbers[OVERFLOW] = UNDECIDED;
+        const textOf = textsOf(block, column);
+        const valueAt = (code: number): Values[number] => {
+          const value = read(textOf(code), true);
+          // Only the record tells such a pair from an embedded field.
+          return value !== null && paired.includes(column) ? undefined : value;
+        };
+        return { codes: column.codes, numbers, valueAt };
+      },
+    );
   }
 
   numberAt(row: number): number {
     let best = ABSENT;
-    for (const { codes, numbers, textOf } of this.#columns) {
+    for (const { codes, numbers, valueAt } of this.#columns) {
       const code = codes[row] as number;
-      if (numbers[code] === UNREAD) numbers[code] = this.#numberOf(this.#read(textOf(code), true));
+      if (numbers[code] === UNREAD) numbers[code] = this.#numberOf(valueAt(code));
       const number = numbers[code] as number;
       if (number === UNDECIDED) return number;
       if (number === ABSENT) continue;
@@ -155,12 +168,15 @@ export interface PatternReader {
 
 /** It takes up to four ingredients. */
 export function patternReaderOf(ingredients: readonly Ingredient[], compose = composed): PatternReader {
-  const readers = ingredients.map(({ fields, read }) => {
+  const readers = ingredients.map(({ fields, seesPairs, read }) => {
     const all = fields.map((field) => ownReaderOf(field));
     return (entry: Entry): string | null => {
       let best: string | null = null;
       for (const valuesOf of all)
         for (const value of valuesOf(entry)) best = lowerOf(best, read(value, false) ?? null);
+      if (seesPairs)
+        for (const { name, value, isSpaced } of entry.pairs)
+          if (isSpaced && fields.includes(name)) best = lowerOf(best, read(value, false) ?? null);
       return best;
     };
   });

@@ -42,7 +42,7 @@ function verdictReaderOf({ words = [], onlyFailures }: LineFilter): PatternReade
   const ofError = (text: string) => (/\b[a-z]+\b/i.test(text) && !NO_ERROR.test(text) ? 'yes' : null);
   const signs = [
     { fields: ['level'], read: ofLevel },
-    { fields: ERROR_FIELDS, read: ofError },
+    { fields: ERROR_FIELDS, seesPairs: true, read: ofError },
   ];
   const ingredients = [{ fields: ['message'], read: ofMessage }, ...(onlyFailures ? signs : [])];
   return patternReaderOf(ingredients, ([message, ...others]) => {
