@@ -17,6 +17,10 @@ async function start(t) {
   t.mock.timers.enable({ apis: ['Date', 'setTimeout'], now: START_MS });
   // The source imports its timers by name.
   syncBuiltinESMExports();
+  t.after(() => {
+    t.mock.timers.reset();
+    syncBuiltinESMExports();
+  });
   const [reasons, losses] = [[], []];
   const kube = { isDown: false, version: 10, compacted: 0, events: [], watches: new Map() };
   async function send(_, path: string) {
