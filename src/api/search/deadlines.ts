@@ -22,8 +22,8 @@ export const DEADLINES = {
   hints: { abortMs: 8000 },
   sharedLines: { abortMs: 5000 },
   /** The wait for the oldest lines of all searched topics, and the read of one. */
-  deletions: { abortMs: 2000 },
-  oldestLine: { abortMs: 5000 },
+  deletions: { abortMs: 8000 },
+  oldestLine: { abortMs: 8000 },
   loki: ({ searchMs, lokiQueryMs }: Limits) => ({
     /** Grafana shows nothing before the whole response, so recent lines and lists wait only briefly. */
     indexWaitMs: 2000,
