@@ -22,8 +22,11 @@ async function askLoki(api: string, path: string) {
   return JSON.parse(text, (name, value) => (name === 'stats' ? undefined : value));
 }
 
-const askDlog = (api: string, command: string) =>
-  dlog(TODAY, api, `${command} --topic pods* --since ${since} --until ${until}`.split(' '));
+/** The search of 0.7.0 printed 100 matches into a pipe. */
+function askDlog(api: string, command: string) {
+  const limited = command.replace(/^search --json\b/, '$& -n 100');
+  return dlog(TODAY, api, `${limited} --topic pods* --since ${since} --until ${until}`.split(' '));
+}
 
 test('the states of pods that 0.7.0 has stored change none of its answers', async (t) => {
   const consulUrls = (await testConsul(t)).urls;
