@@ -98,6 +98,9 @@ export const queryRange: Answerer = async (call) => {
   return resultOf(call, { resultType: 'streams', json: streamsJsonOf(hits) });
 };
 
+export const asksForSamples = (answer: Answerer, given: Parameters): boolean =>
+  (answer === query || answer === queryRange) && given.query().kind !== 'log';
+
 /** A list includes the millisecond of its end. For the context of a line, Grafana asks with that line's millisecond as start and end. */
 function listPeriodOf(given: Parameters): Period {
   const { startNs, endNs } = given.span(LABELS_MS);

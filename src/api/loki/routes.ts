@@ -6,16 +6,18 @@ import { JSON_TYPE, jsonOf } from '../../contract/index.ts';
 import { otlpBodyBytes } from '../bounds.ts';
 import { type ApiContext, LOKI_PUSH_ROUTE } from '../context.ts';
 import { answerShipper, ingest, NO_CONTENT } from '../ingest/ingest.ts';
+import { undecidedOf } from '../request/access.ts';
 import { hasBody } from '../request/body.ts';
 import { essence } from '../request/parameters.ts';
 import { scopeOfTenant } from '../search/scope.ts';
-import { type Answerer, CATEGORIZE } from './answers.ts';
+import { type Answerer, asksForSamples, CATEGORIZE } from './answers.ts';
 import { handshakeOf, routeUpgrades, TAIL_ROUTE } from './handshake.ts';
 import { PUSH, READS, TAIL } from './operations.ts';
 import { Parameters, tenantOf } from './parameters.ts';
 import { PushWriter, repeatsIn } from './push.ts';
 import { readJsonPush } from './push-json.ts';
 import { LokiQueries } from './queries.ts';
+import { awaitReviews } from './reviews.ts';
 
 const DRILLDOWN_TAG = /(?:^|,) *source=grafana-lokiexplore-app *(?:,|$)/i;
 
@@ -57,10 +59,14 @@ async function read(
   const startMs = performance.now();
   if (hasBody(request.raw)) await context.lokiForms.enter(reply.raw);
   const given = await Parameters.of(request, reply);
+  const isDrilldown = DRILLDOWN_TAG.test(String(request.headers['x-query-tags']));
+  if (undecidedOf(request) !== null && !isDrilldown && asksForSamples(answer, given)) {
+    const undecided = await awaitReviews(request, context);
+    if (undecided !== null) throw undecided;
+  }
   const scope = await scopeOfTenant(request, context.service);
   const { name = '' } = request.params as { readonly name?: string };
   const isCategorized = String(request.headers['x-loki-response-encoding-flags']).includes(CATEGORIZE);
-  const isDrilldown = DRILLDOWN_TAG.test(String(request.headers['x-query-tags']));
   const overtimeAtMs = startMs + context.bounds.searchMs;
   await context.lokiQueries.enter(reply.raw, overtimeAtMs);
   const left = await context.searchReaders.enter(reply.raw, overtimeAtMs);

@@ -10,6 +10,7 @@ import { mustAwaitReviews, nowOf } from '../search/positions.ts';
 import { pauseFor, type Scope, scopeNow, scopeOfTenant, stateOf } from '../search/scope.ts';
 import { Parameters } from './parameters.ts';
 import { type Entries, LokiQueries, periodOf, streamsJsonOf } from './queries.ts';
+import { awaitReviews } from './reviews.ts';
 
 const DEFAULT_LIMIT = 100;
 /** There may be four times as many tails as searches, and all their clients may stall. */
@@ -52,11 +53,13 @@ export async function tail(
     endNs: null,
     isCategorized: false,
   } as const;
+  const undecided = await awaitReviews(request, context);
   const scope = await scopeOfTenant(request, context.service);
   const left = await context.searchFollowers.enter(reply.raw);
   const startMs = performance.now();
   const queries = new LokiQueries(context, scope, left, startMs);
-  queries.requireAllTopics();
+  // Its caller may have asked for the default topic alone. If a review allows another one, the tail catches up on it.
+  if (undecided === null) queries.requireAllTopics();
   const positions = nowOf(committedIn(scope));
   const limit = given.count('limit', DEFAULT_LIMIT);
   const newest = await context.lokiQueries.during(

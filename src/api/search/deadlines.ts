@@ -29,6 +29,8 @@ export const DEADLINES = {
     indexWaitMs: 2000,
     /** For a query without a line: well before the 30 s after which Grafana gives up by default. */
     emptyIndexWaitMs: searchMs / 2,
+    /** The further wait for access reviews, if the query names no tenant. */
+    reviewsMs: searchMs / 3,
     /** For a query that has a part of a response. */
     stopMs: searchMs,
     /** Any other query fails then. */
