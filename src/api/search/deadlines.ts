@@ -21,8 +21,8 @@ export const DEADLINES = {
   /** The work for hints is bounded. This limits the wait for them on a busy logger. */
   hints: { abortMs: 8000 },
   sharedLines: { abortMs: 5000 },
-  /** The wait for the oldest lines of all searched topics, and the read of one. */
-  deletions: { abortMs: 8000 },
+  /** The wait for the oldest lines of all searched topics. After `stopMs`, only a read from the volume that is under way is waited for. */
+  deletions: { stopMs: 1000, abortMs: 8000 },
   oldestLine: { abortMs: 8000 },
   loki: ({ searchMs, lokiQueryMs }: Limits) => ({
     /** Grafana shows nothing before the whole response, so recent lines and lists wait only briefly. */

@@ -1,121 +1,171 @@
-// The time of the oldest kept line of a partition that has lost lines. The log does not record it, so the line is read, once for each
-// first offset. Retention, budgets, trims and erasures all raise that offset. Lines that have moved to the bucket do not.
+// The time before which a partition may have lost lines. Retention, budgets, trims and erasures all raise its first offset, but the log
+// does not record the time. Three bounds give it, each closer and costlier than the one before, so a read that fails only makes it later:
+// the log time of the last line, the log time of the first line on the volume, and the times of the first kept lines.
 import { readHeader } from '../../batch/index.ts';
+import { loopShare } from '../../lib/loop-share.ts';
 import type { PartitionLog, ServedTopic } from '../../service/index.ts';
 import { DEADLINES } from './deadlines.ts';
-import { type Searcher, SearchRun } from './run.ts';
-import { tagOf } from './scope.ts';
+import { type Searcher, SearchRun, unlessAborted } from './run.ts';
 
 export interface Place {
   readonly topic: ServedTopic;
   readonly partition: PartitionLog;
 }
 
-export interface LineTimes {
+export interface Deletion {
+  readonly topic: ServedTopic;
+  /** Lines before this time may have been deleted. */
   readonly timeMs: number;
-  readonly logMs: number;
+  /** True if the oldest kept line has not been read, and may be much older. */
+  readonly isUnread: boolean;
 }
 
 interface Lookup {
   readonly offset: number;
   /** Null once it has ended. It does not reject. */
   pending: Promise<void> | null;
-  /** Until the line is read, those of the former lookup, whose line was stored earlier. */
-  times: LineTimes | undefined;
+  timeMs?: number | undefined;
   /** By `performance.now()`. Infinity unless it has failed. */
   retryAtMs: number;
 }
 
+type Lookups = WeakMap<PartitionLog, Lookup>;
+
 const RETRY_MS = 10_000;
-const ONE_ROW = { kind: 'rows', limit: 1, withFields: false, withHighlights: false } as const;
+/** The later of two lines counts, so that one with a wrong date hides no loss. */
+const FIRST_ROWS = { kind: 'rows', limit: 2, withFields: false, withHighlights: false } as const;
 
-const onVolume = new WeakMap<PartitionLog, Lookup>();
-const inBucket = new WeakMap<PartitionLog, Lookup>();
+const volumeStarts: Lookups = new WeakMap();
+const firstLines: Lookups = new WeakMap();
+/** The loggers whose bucket has let a search wait in vain, and has given no line since. */
+const withSlowBucket = new WeakSet<Searcher>();
 
-/** Of the first line from `offset` on. Undefined if time runs out. */
-async function timesAt(
-  searches: Searcher,
-  { topic, partition }: Place,
-  offset: number,
-): Promise<LineTimes | undefined> {
+export const timeOfRow = (members: string): number => (JSON.parse(`{${members}}`) as { time: number }).time;
+
+async function readVolumeStart(partition: PartitionLog): Promise<number | undefined> {
+  const [batch] = await partition.readBatches(partition.localFirst, 1);
+  return batch && readHeader(batch, 0).maxTimestampMs;
+}
+
+/** The time of the first lines, but not after the first was stored. Undefined if time runs out. */
+async function readFirstLines(searches: Searcher, { topic, partition }: Place): Promise<number | undefined> {
   const { abortMs } = DEADLINES.oldestLine;
-  const offsets = topic.partitions.map(({ index }) => (index === partition.index ? offset : 0));
   using run = await SearchRun.begin(
     searches,
     { caller: '', topicId: topic.topicId, topics: [topic], gap: null, sinceMsOf: () => 0 },
     {
       query: '',
-      output: ONE_ROW,
+      output: FIRST_ROWS,
       isBackward: false,
       sinceMs: 0,
       untilMs: Number.POSITIVE_INFINITY,
       partition: partition.index,
-      positions: { offsets: new Map([[tagOf(topic), offsets]]), markMs: null, beginning: null },
+      positions: null,
       timeoutMs: abortMs,
     },
   );
+  let [timeMs, logMs] = [0, Number.POSITIVE_INFINITY];
   for (const hits of run.slices(AbortSignal.timeout(abortMs)))
     for await (const { members, batch } of hits) {
       const header = readHeader(Buffer.from(batch.buffer, batch.byteOffset, batch.length), 0);
-      return { timeMs: timeOfRow(members), logMs: header.maxTimestampMs };
+      timeMs = Math.max(timeMs, timeOfRow(members));
+      logMs = Math.min(logMs, header.maxTimestampMs);
     }
-  return undefined;
+  return run.isDone && run.hasHits ? Math.min(timeMs, logMs) : undefined;
 }
 
-export const timeOfRow = (members: string): number => (JSON.parse(`{${members}}`) as { time: number }).time;
-
-/** Concurrent searches share one read. */
+/** Reads once for each offset, and concurrent searches share the read. Null if there is nothing to wait for. */
 function lookUp(
-  searches: Searcher,
-  place: Place,
+  known: Lookups,
+  partition: PartitionLog,
   offset: number,
-  known: typeof onVolume,
+  read: () => Promise<number | undefined>,
 ): Promise<void> | null {
-  const former = known.get(place.partition);
-  if (former?.offset === offset && performance.now() < former.retryAtMs) return former.pending;
-  const lookup: Lookup = { offset, pending: null, times: former?.times, retryAtMs: Number.POSITIVE_INFINITY };
-  known.set(place.partition, lookup);
+  const former = known.get(partition);
+  if (former !== undefined && former.offset >= offset && performance.now() < former.retryAtMs)
+    return former.pending;
+  const lookup: Lookup = { offset, pending: null, retryAtMs: Number.POSITIVE_INFINITY };
+  known.set(partition, lookup);
   // A search that needs the line reports why it cannot be read.
-  lookup.pending = timesAt(searches, place, offset)
+  lookup.pending = read()
     .catch(() => undefined)
-    .then((times) => {
+    .then((timeMs) => {
       lookup.pending = null;
-      if (times === undefined) lookup.retryAtMs = performance.now() + RETRY_MS;
-      else lookup.times = times;
+      lookup.timeMs = timeMs;
+      if (timeMs === undefined) lookup.retryAtMs = performance.now() + RETRY_MS;
     });
   return lookup.pending;
 }
 
-/** True if a line that is known to be kept is from this time or before. */
-function reachesBackTo(partition: PartitionLog, sinceMs: number): boolean {
-  const local = onVolume.get(partition);
-  if (local?.times === undefined || local.pending !== null || Number.isFinite(local.retryAtMs)) return false;
-  return local.offset >= partition.offsets.first && local.times.timeMs <= sinceMs;
+/** A partition with the offsets that it had when the search asked. A busy one may lose more lines during the reads. */
+interface Kept extends Place {
+  readonly first: number;
+  readonly localFirst: number;
+  readonly commit: number;
 }
 
-/** Reads the lines that `oldestOf` needs, one at a time. The volume comes first, because it answers for recent periods. */
-export async function readOldestLines(
+function lossOf({ topic, partition, first, commit }: Kept): Deletion {
+  const timeIn = (known: Lookups): number | undefined => {
+    const lookup = known.get(partition);
+    return lookup !== undefined && lookup.offset >= first ? lookup.timeMs : undefined;
+  };
+  const { lastLogMs } = partition;
+  const endMs = Number.isFinite(lastLogMs) ? lastLogMs + 1 : Date.now();
+  const timeMs = timeIn(firstLines);
+  const isUnread = timeMs === undefined && first < commit;
+  return { topic, timeMs: timeMs ?? timeIn(volumeStarts) ?? endMs, isUnread };
+}
+
+/** One partition at a time. It ends at a failure, or a bucket that hangs would collect a read for each partition. */
+async function readEach(searches: Searcher, all: readonly Kept[], afterEach: () => void): Promise<void> {
+  for (const kept of all) {
+    const pending = lookUp(firstLines, kept.partition, kept.first, () => readFirstLines(searches, kept));
+    if (pending === null) continue;
+    await pending;
+    if (lossOf(kept).isUnread) return;
+    afterEach();
+  }
+}
+
+/** The losses after `sinceMs`, the latest first. The reads that this does not wait for go on for the next search. */
+export async function lossesIn(
   searches: Searcher,
   places: readonly Place[],
   sinceMs: number,
-): Promise<void> {
-  for (const known of [onVolume, inBucket])
-    for (const place of places) {
-      const { localFirst, offsets } = place.partition;
-      const [from, to] = known === onVolume ? [localFirst, offsets.commit] : [offsets.first, localFirst];
-      if (from >= to || reachesBackTo(place.partition, sinceMs)) continue;
-      const pending = lookUp(searches, place, from, known);
-      if (pending !== null) await pending;
-    }
-}
+  signal: AbortSignal,
+): Promise<Deletion[]> {
+  const { stopMs, abortMs } = DEADLINES.deletions;
+  const inTime = AbortSignal.any([signal, AbortSignal.timeout(abortMs)]);
+  const all = places.map(({ topic, partition }): Kept => {
+    const { first, commit } = partition.offsets;
+    return { topic, partition, first, commit, localFirst: partition.localFirst };
+  });
+  const latestFirst = () =>
+    all
+      .map((kept) => ({ kept, loss: lossOf(kept) }))
+      .filter(({ loss }) => loss.timeMs > sinceMs)
+      .sort((one, other) => other.loss.timeMs - one.loss.timeMs);
+  const unread = (): Kept[] => latestFirst().flatMap(({ kept, loss }) => (loss.isUnread ? kept : []));
 
-/** Undefined if lines are kept back to `sinceMs`, or if none has been read yet. Without any line, the time just after the last one. */
-export function oldestOf(partition: PartitionLog, sinceMs: number): LineTimes | undefined {
-  const { offsets, localFirst, lastLogMs } = partition;
-  if (offsets.first >= offsets.commit) {
-    const endMs = Number.isFinite(lastLogMs) ? lastLogMs + 1 : Date.now();
-    return { timeMs: endMs, logMs: endMs };
+  for (const { partition, localFirst, commit } of unread()) {
+    if (localFirst >= commit || inTime.aborted) continue;
+    const pending = lookUp(volumeStarts, partition, localFirst, () => readVolumeStart(partition));
+    if (pending !== null) await unlessAborted(pending, inTime);
+    if (loopShare.spent()) await loopShare.turn();
   }
-  if (reachesBackTo(partition, sinceMs)) return undefined;
-  return (offsets.first < localFirst ? inBucket : onVolume).get(partition)?.times;
+
+  const { volume = [], bucket = [] } = Object.groupBy(unread(), ({ first, localFirst }) =>
+    first < localFirst ? 'bucket' : 'volume',
+  );
+  const stop = AbortSignal.timeout(stopMs);
+  const fromVolume = new Promise<void>((resolve) => {
+    void readEach(searches, volume, () => stop.aborted && resolve()).then(resolve);
+  });
+  const fromBucket = readEach(searches, bucket, () => withSlowBucket.delete(searches));
+  if (!withSlowBucket.has(searches)) {
+    const isLate = (await unlessAborted(fromBucket, AbortSignal.any([signal, stop]))) === null;
+    if (isLate && stop.aborted) withSlowBucket.add(searches);
+  }
+  await unlessAborted(fromVolume, inTime);
+  return latestFirst().map(({ loss }) => loss);
 }

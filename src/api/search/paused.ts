@@ -9,6 +9,7 @@ import { mapInTurns } from '../../lib/turns.ts';
 import { PAUSED_SEARCHES } from '../../memory/queues.ts';
 import { stateOf } from '../../search/index.ts';
 import { invalid } from '../request/parameters.ts';
+import type { Deletion } from './oldest-lines.ts';
 import type { SearchRun } from './run.ts';
 import type { Scope } from './scope.ts';
 
@@ -17,6 +18,8 @@ const CURSOR = /^[\da-f-]{36}$/;
 export interface Begun {
   readonly run: SearchRun;
   readonly scope: Scope;
+  /** Those that a comparison was told of. */
+  readonly deletions: readonly Deletion[];
   /** For a ranking: the timeout of the last request that had only rows to read. */
   readonly rowsTimeoutMs?: number | undefined;
 }

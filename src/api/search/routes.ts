@@ -84,8 +84,8 @@ async function begunIn(
   left: AbortSignal,
 ): Promise<Begun> {
   const scope = await withSharedLines(selected, wanted, searches);
-  const parsed = await withDeletedTopics(searches, scope, wanted, left);
-  return { scope, run: await SearchRun.begin(searches, scope, parsed) };
+  const { parsed, deletions } = await withDeletedTopics(searches, scope, wanted, left);
+  return { scope, deletions, run: await SearchRun.begin(searches, scope, parsed) };
 }
 
 /** `writeRows` runs once the result is known, before a search that goes on is paused. */
@@ -127,7 +127,9 @@ async function aggregation(
           answer,
         );
   const isCompared = 'compared' in wanted.output && wanted.output.compared !== null;
-  const deleted = deletionHints(await deletionsOf(context.searches, scope, wanted, inTime), isCompared);
+  const deletions =
+    begun.deletions.length > 0 ? begun.deletions : await deletionsOf(context.searches, scope, wanted, inTime);
+  const deleted = deletionHints(deletions, isCompared);
   throwIfRevoked(inTime);
   const rowsMs = Math.max(0, Math.ceil(stopAtMs - performance.now())) + DEADLINES.rankedRows.overtimeMs;
   await writeRows?.(run.aggregatedHits(within(rowsMs, left)), left);
@@ -139,7 +141,7 @@ async function aggregation(
   const goesOn = !run.isDone || (cutAfterRows !== undefined && !isLastTry);
   if (goesOn && claim !== null && !left.aborted) {
     held.move();
-    paused.pause(claim, { run, scope, rowsTimeoutMs: hasOnlyRows ? stopMs : undefined });
+    paused.pause(claim, { ...begun, rowsTimeoutMs: hasOnlyRows ? stopMs : undefined });
   }
   const cursor = goesOn ? { cursor: cursorFor(reply.request) } : {};
   return { ...answer, ...hints, complete: coverage.complete, ...cursor, ...run.progress };

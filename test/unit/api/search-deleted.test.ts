@@ -1,10 +1,12 @@
 // A period whose lines were deleted must not look like one that had none.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { DEADLINES } from '../../../src/api/search/deadlines.ts';
 import { deletionsIn } from '../../../src/api/search/deletions.ts';
 import { deletionIn } from '../../../src/contract/search.ts';
 import { rowsOf, send, startApi } from '../../support/api.ts';
 import { runInProcess } from '../../support/cli-in-process.ts';
+import { eventually } from '../../support/eventually.ts';
 import { ask } from '../../support/loki.ts';
 import { TestLogger } from '../../support/test-logger.ts';
 
@@ -12,7 +14,7 @@ const HOUR_MS = 3_600_000;
 const NOW_MS = Date.now();
 const ago = (hours: number): number => NOW_MS - hours * HOUR_MS;
 
-/** pods.shop has lost the lines of 9 and 7 hours ago, and keeps those of 5 and 3. pods.blog has all four. */
+/** pods.shop has lost the lines of 9 and 7 hours ago, and keeps two of 5 and one of 3. pods.blog has all five. */
 async function setUp(t) {
   const logger = await TestLogger.open();
   logger.nowMs = NOW_MS;
@@ -27,7 +29,7 @@ async function setUp(t) {
   };
   for (const namespace of ['shop', 'blog']) {
     await service.topics.create(`pods.${namespace}`);
-    for (const hours of [9, 7, 5, 3]) await write(namespace, hours);
+    for (const hours of [9, 7, 5, 5, 3]) await write(namespace, hours);
   }
   const shop = service.topics.named('pods.shop');
   await shop.partition(0).deleteBelow(2);
@@ -43,7 +45,7 @@ async function setUp(t) {
     const found = await deletionsIn(api.searches, { ...scope, ...more }, sinceMs, undefined, signal);
     return found.map(({ timeMs }) => timeMs);
   };
-  return { ...api, write, shop, get, timeOf, find };
+  return { ...api, logger, write, shop, get, timeOf, find };
 }
 
 test('each kind of search names the oldest kept line if its period begins earlier, and stays complete', async (t) => {
@@ -70,7 +72,7 @@ test('a page of the newest rows is marked once it reaches the deleted period, an
   const { get, timeOf } = await setUp(t);
   const { cursor, follow, hints } = await get('?sort=time&limit=2');
   assert.equal(hints, undefined);
-  assert.equal(await timeOf(`?limit=3&cursor=${cursor}`), ago(5));
+  assert.equal(await timeOf(`?limit=5&cursor=${cursor}`), ago(5));
   assert.equal(await timeOf(`?cursor=${follow}`), undefined);
   assert.equal(await timeOf('?order=oldest&limit=1'), ago(5));
 });
@@ -85,32 +87,88 @@ test('the latest loss of all partitions counts, and a topic without lines has lo
   assert.equal(time, ago(2));
   assert.match(detail, /^The topic pods\.wide .* also deleted from 1 other topic\.$/);
   const partition = shop.partition(0);
-  await partition.deleteBelow(4);
+  await partition.deleteBelow(5);
   assert.equal(await timeOf('/counts?q='), partition.lastLogMs + 1);
   assert.equal(await timeOf(`/counts?since=${partition.lastLogMs + 1}`), undefined);
 });
 
-test('the oldest line is read once for each first offset, and a failed read fails nothing', async (t) => {
+test('the oldest line is read once for each first offset, and a failed read makes the time later', async (t) => {
   const { searches, shop, find } = await setUp(t);
   const { mock } = t.mock.method(searches, 'open');
   assert.deepEqual(await Promise.all([find(0), find(0)]), [[ago(5)], [ago(5)]]);
   assert.deepEqual([await find(ago(6)), mock.callCount()], [[ago(5)], 1]);
-  await shop.partition(0).deleteBelow(3);
+  await shop.partition(0).deleteBelow(4);
   mock.mockImplementationOnce(() => Promise.reject(new Error('refused')));
-  assert.deepEqual(await find(0), [ago(5)]);
+  assert.deepEqual([await find(ago(4)), await find(ago(4)), mock.callCount()], [[NOW_MS], [NOW_MS], 2]);
   const laterMs = performance.now() + 60_000;
-  t.mock.method(performance, 'now', () => laterMs, { times: 1 });
+  t.mock.method(performance, 'now', () => laterMs);
   assert.deepEqual(await find(0), [ago(3)]);
 });
 
+test('if nothing can be read, the hint says so, and no pattern is new', async (t) => {
+  const { searches, shop, write, get } = await setUp(t);
+  await write('shop', 1, 'basket lost');
+  const refuse = () => Promise.reject(new Error('refused'));
+  t.mock.method(shop.partition(0), 'readBatches', refuse, { times: 1 });
+  t.mock.method(searches, 'open', refuse, { times: 1 });
+  const { changes, hints, complete } = await get(`/changes?since=${ago(2)}&compare=6h`);
+  const { time, detail } = deletionIn(hints);
+  assert.deepEqual([changes.filter(({ change }) => change === 'new'), complete], [[], true]);
+  assert.equal(time, shop.partition(0).lastLogMs + 1);
+  assert.match(detail, /the oldest one has not been read yet/);
+});
+
+test('a first line with a wrong date does not move the time', async (t) => {
+  const { service, write, find } = await setUp(t);
+  const timeWith = async (name, dates) => {
+    await service.topics.create(`pods.${name}`);
+    for (const hours of [9, ...dates]) await write(name, hours);
+    const topic = service.topics.named(`pods.${name}`);
+    await topic.partition(0).deleteBelow(1);
+    return await find(ago(8), { topics: [topic] });
+  };
+  assert.deepEqual(await timeWith('early', [900, 5, 3]), [ago(5)]);
+  assert.deepEqual(await timeWith('ahead', [-9, 0, 0]), [NOW_MS]);
+});
+
+const PATIENT = { stopMs: 600_000, abortMs: 600_000 };
+
+/** pods.shop and pods.blog keep only a line of an hour from now on the volume. */
+async function withBucket(t) {
+  const all = await setUp(t);
+  all.logger.nowMs = ago(-1);
+  for (const name of ['shop', 'blog']) {
+    await all.write(name, -1);
+    Object.defineProperty(all.service.topics.named(`pods.${name}`).partition(0), 'localFirst', { value: 5 });
+  }
+  const deadlines = t.mock.property(DEADLINES, 'deletions', PATIENT);
+  return { ...all, deadlines };
+}
+
 test('lines in the bucket are kept, and only a period that begins before the volume reads one', async (t) => {
-  const { service, searches, shop, find } = await setUp(t);
-  const blog = service.topics.named('pods.blog');
-  for (const topic of [shop, blog]) Object.defineProperty(topic.partition(0), 'localFirst', { value: 3 });
+  const { service, searches, find } = await withBucket(t);
   const { mock } = t.mock.method(searches, 'open');
   const offsetsRead = () => mock.calls.map(({ arguments: [{ ranges }] }) => ranges[0].low);
-  assert.deepEqual([await find(0, { topics: [blog] }), await find(ago(2)), offsetsRead()], [[], [], [3]]);
-  assert.deepEqual([await find(ago(4)), await find(ago(6)), offsetsRead()], [[], [ago(5)], [3, 2]]);
+  const topics = [service.topics.named('pods.blog')];
+  assert.deepEqual([await find(0, { topics }), await find(ago(-1)), offsetsRead()], [[], [], []]);
+  assert.deepEqual([await find(ago(4)), await find(ago(6)), offsetsRead()], [[], [ago(5)], [2]]);
+});
+
+test('a bucket that hangs delays one search, and the hint has the start of the volume meanwhile', async (t) => {
+  const { searches, shop, find, deadlines } = await withBucket(t);
+  const open = searches.open.bind(searches);
+  const bucket = Promise.withResolvers();
+  t.mock.method(searches, 'open', (request) => bucket.promise.then(() => open(request)));
+  deadlines.mock.mockImplementation({ ...PATIENT, stopMs: 1 });
+  assert.deepEqual(await find(0), [ago(-1)]);
+  deadlines.mock.mockImplementation(PATIENT);
+  assert.deepEqual(await find(0), [ago(-1)]);
+  await shop.partition(0).deleteBelow(3);
+  assert.deepEqual(await find(0), [ago(-1)]);
+  bucket.resolve();
+  await eventually('the line is read', async () => (await find(0))[0] === ago(3));
+  await shop.partition(0).deleteBelow(4);
+  assert.deepEqual(await find(0), [NOW_MS]);
 });
 
 test("a reader learns nothing of an earlier namespace's lines", async (t) => {
