@@ -1,6 +1,6 @@
 // Lines whose level a rule can easily get wrong. failing-lines.ts has the plain failures.
 
-/** Measurements, counters and settings of healthy programs. They have no level. */
+/** Measurements and counters of healthy programs. They have no level. */
 export const MEASUREMENT_LINES = [
   'MeanSquaredError: 0.021, R2: 0.91',
   'RootMeanSquaredError: 12',
@@ -31,7 +31,6 @@ export const MEASUREMENT_LINES = [
   'PositionError: 0.3, ts=2026-01-31T12:00:00Z',
   'ValError: 0.3, size: 5 MB, elapsed: 2 min',
   'tests.Failed: 3, Passed: 5',
-  'DisplayError: false, Verbose: true',
 ];
 
 /** Failures whose message begins like such a value. */
@@ -47,6 +46,9 @@ export const FAILURES_WITH_VALUES = [
   'IllegalStateException: disabled, retry=false',
   'FeatureError: off',
   'FeatureError: disabled, id=3',
+  'PaymentError: disabled, retry=false',
+  'PositionError: N/A',
+  'QuorumError: 0 of 100',
   'KeyError: 0',
   'AssertionError: 12',
   'Exception: 42',

@@ -1,9 +1,10 @@
-// Tells a measurement, a counter or a setting from an exception whose name looks the same: `PositionError: 0.3 m` from `ApiError: 503`.
+// Tells a measurement or a counter from an exception whose name looks the same: `PositionError: 0.3 m` from `ApiError: 503`.
 import { anyCase } from '../../lib/any-case.ts';
 
 const { raw } = String;
 
 const SWITCH = anyCase('on|off|yes|no|true|false|none|null|nil|enabled|disabled|nan|n/a');
+const NAN = anyCase('nan');
 const SIGN = raw`[-+±~]?\.?`;
 const NUMBER = raw`${SIGN}\d+(?:,\d{3})*(?:\.\d+)?(?:[eE][-+]?\d+)?`;
 const UNIT =
@@ -15,12 +16,11 @@ const NAME = raw`[\w.@/-]{1,64}`;
 /** The name of the next value, as in `, R2: 0.91`. */
 const NEXT = raw`(?:(?: ?[,;|] ?| - )(?:${NAME} )?|[ \t]+)${NAME}(?:: *| ?= ?)`;
 
-/** Numbers with their units, and further named values. A word such as `off` counts only at the start of a list of settings. */
+/** Numbers with their units, and further named values. */
 const VALUES = new RegExp(
   [
-    raw`^${SWITCH}(?=${NEXT}${SWITCH}\b)`,
     raw`(?:${NEXT}|[([](?:${NAME}(?:: *| ?= ?)|(?:min|max|mean|avg|std) ))(?:${NUMBER} ${ANY_UNIT}\b|${QUANTITY}(?![^\s,;|)\]])|[^\s,;|]+)`,
-    raw`(?<!\w)(?:${NUMBER} ?(?:${ANY_UNIT}|[([]${ANY_UNIT}[)\]])|${QUANTITY}|${anyCase('nan')})(?!\w)`,
+    raw`(?<!\w)(?:${NUMBER} ?(?:${ANY_UNIT}|[([]${ANY_UNIT}[)\]])|${QUANTITY}|${NAN})(?!\w)`,
     raw`[ \t]+(?=[ \t])`,
   ].join('|'),
   'g',
@@ -28,7 +28,7 @@ const VALUES = new RegExp(
 
 /** The start of a value that may be a measurement, where this placeholder has replaced the words with digits. */
 export const valueStartOf = (placeholder: string): string =>
-  raw`(?:[[(]?${SIGN}${placeholder}|${SWITCH}(?:$|[ \t,;|.]))`;
+  raw`(?:[[(]?${SIGN}${placeholder}|${NAN}(?:$|[ \t,;|.]))`;
 
 /** A fraction or a unit shows a measurement. */
 const MEASURED = new RegExp(
@@ -36,7 +36,7 @@ const MEASURED = new RegExp(
 );
 /** A whole number may be the code of an error, so only other values may follow. */
 const COUNTED = new RegExp(
-  raw`^(?:${NUMBER}|${SWITCH})(?:/\d+)?(?: \(${QUANTITY}\))?(?:${NEXT}(?:${QUANTITY}|${SWITCH}))*[ \t,;.]*$`,
+  raw`^(?:${NUMBER}|${NAN})(?:/\d+)?(?: \(${QUANTITY}\))?(?:${NEXT}(?:${QUANTITY}|${SWITCH}))*[ \t,;.]*$`,
 );
 const ZERO = /^0(?:\.0+)?(?![\d.])/;
 /** As in `ConnectError: 111`. */
