@@ -131,7 +131,6 @@ function fieldsOf({ entry, origin }: Row): { key: string; value: Buffer }[] {
     if (at === messageField || at === timeField || value === line) continue;
     if ((at >= lineFrom && at < lineTo) || !isOfSource(name)) add(name.toWellFormed(), value);
   }
-  for (const { name, value, isSpaced } of entry.pairs) if (isSpaced) add(name, value);
   const fields = [];
   for (const [key, all] of byName)
     fields.push({ key, value: Buffer.from(all.length > 1 ? JSON.stringify(all) : (all[0] as string)) });

@@ -77,7 +77,7 @@ function checkAfterRollback(path, lines, queries): void {
     const known = new Set(codes === null ? [null] : Array.from(codes, (code) => values[code]));
     assert.deepEqual(known, new Set(entries.map((entry) => entry[field])), `${field} of the summary`);
   }
-  for (const field of ['level', 'service', 'v', 'city', 'item', 'user', 'id']) {
+  for (const field of ['level', 'service', 'v', 'city', 'item', 'user', 'id', 'node', 'node_extracted']) {
     const { codes, values } = former.codedOf(block, field);
     for (const [row, entry] of entries.entries()) {
       const value = values[codes?.[row] ?? 0];
@@ -100,11 +100,15 @@ const REREAD_LINES = [
   'saved order 17 (qty=1, item=Shirt - Blue)',
   '[item=Shirt - Blue] saved, too',
   'stored Order(node=x, city=oslo) service=cart, id=1, id=2',
+  'sent body.city=oslo, n=1',
+  JSON.stringify({ log: 'moved node=x, service=cart, n=1', kubernetes: { pod_name: 'web-1' } }),
+  JSON.stringify({ log: 'moved node=x, service=cart, n=1', stream: 'stdout' }),
 ];
 const REREAD_QUERIES = [
   ...['level:error', 'level:debug', 'level:*', 'error', 'debug', 'service:cart', 'service:*', 'node:x'],
   ...['item:=Shirt', 'item:Blue', 'user:*', 'user:="%d"', 'items:d', 'city:=oslo', 'id:=1', 'oslo'],
   ...['/^oslo$/', String.raw`/^oslo\)$/`, '/^%d$/', '/^cart$/', '/^1$/'],
+  ...['node:=x', 'node:="x,"', 'node:*', 'node_extracted:=x', 'service:=cart', 'city:="oslo,"', 'city:*'],
 ];
 
 for (const [name, versions] of Object.entries({

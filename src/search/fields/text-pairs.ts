@@ -1,15 +1,30 @@
-// Gives an entry the pairs of its text line that have punctuation around them (pairs.ts). Like embedded fields, they are not among its
-// names and values, so only a query that names one sees it.
+// The pairs of a text line that have punctuation around them (pairs.ts). Like embedded fields, they are read on demand, and only a query
+// that names one sees it.
 import { isReserved } from './embedded.ts';
-import { type Entry, embeddedOf, removeField, type TextPair } from './entry.ts';
-import { PUNCTUATED_PAIR, pairsIn } from './pairs.ts';
-import { EXTRACTED, valueIn } from './source.ts';
+import type { Fields } from './json.ts';
+import { pairsIn } from './pairs.ts';
+import { EXTRACTED } from './source.ts';
+
+export interface TextPair {
+  readonly name: string;
+  readonly value: string;
+  /** The field of its entry that it replaces, or -1 if it directly follows a bracket or a separator. */
+  readonly field: number;
+}
+
+/** What is needed of an entry. */
+interface Parsed extends Fields {
+  readonly prose: string;
+  readonly pairsFrom: number;
+  readonly pairsTo: number;
+  readonly lineTo: number;
+}
 
 /** Each pair that logfmt.ts has not found costs a pass over the line's fields. */
 const MISSES_MAX = 256;
 
 /** A line's format adds its fields after the pairs, as an access log does its status. */
-function isInFormat({ names, pairsTo, lineTo }: Entry, name: string): boolean {
+function isInFormat({ names, pairsTo, lineTo }: Parsed, name: string): boolean {
   const field = names.indexOf(name, pairsTo);
   return field >= 0 && field < lineTo;
 }
@@ -18,7 +33,7 @@ function isInFormat({ names, pairsTo, lineTo }: Entry, name: string): boolean {
  * Returns a function that gives the field which logfmt.ts has made of a pair, or -1. Call it in the order of the pairs. The name alone
  * could be that of a pair within a quotation, or before the message.
  */
-function fieldFinderOf({ names, values, pairsFrom, pairsTo }: Entry) {
+function fieldFinderOf({ names, values, pairsFrom, pairsTo }: Parsed) {
   let next = pairsFrom;
   let misses = 0;
   return (written: string, name: string, word: string): number => {
@@ -34,24 +49,20 @@ function fieldFinderOf({ names, values, pairsFrom, pairsTo }: Entry) {
 }
 
 /** Only the first line counts. A pair after a bracket adds no value to an embedded field, or to one of the line's format. */
-function punctuatedIn(entry: Entry): TextPair[] {
-  const { names, values, prose, source } = entry;
+export function textPairsIn(entry: Parsed, embedded: Fields): TextPair[] {
+  const { names, prose } = entry;
+  const lineEnd = prose.indexOf('\n');
   const fieldOf = fieldFinderOf(entry);
-  const embedded = new Set(embeddedOf(entry).names);
+  const taken = embedded.names.length > 0 ? new Set(embedded.names) : null;
   const pairs: TextPair[] = [];
-  let place = entry.pairsFrom;
-  for (const { name: written, value, word } of pairsIn(prose.split('\n', 1)[0] as string)) {
+  for (const { name: written, value, word } of pairsIn(lineEnd < 0 ? prose : prose.slice(0, lineEnd))) {
     const hasSuffix = isReserved(written);
     const name = hasSuffix ? written + EXTRACTED : written;
     const field = word === null ? -1 : fieldOf(written, name, word);
     if (hasSuffix && isReserved(name)) continue;
     // A level, a time or a source stays as it was recognized.
-    if (field >= 0 ? names[field] !== name : embedded.has(name) || isInFormat(entry, name)) continue;
-    if (field >= 0) place = field + 1;
-    // This one stands in for a name that the source lacks.
-    if (field >= 0 && hasSuffix && source !== null && valueIn(source, written) === undefined)
-      values[field] = value;
-    else pairs.push({ name, value, place: field >= 0 ? field : place, isSpaced: field >= 0 });
+    if (field >= 0 ? names[field] !== name : taken?.has(name) || isInFormat(entry, name)) continue;
+    pairs.push({ name, value, field });
   }
   return pairs;
 }
@@ -60,26 +71,7 @@ const SERVICE_END = String.raw`[,;.:)\]}']`;
 const PUNCTUATED_SERVICE = new RegExp(`^(?:'([^']+)'${SERVICE_END}*|([^'([{]+?)${SERVICE_END}+)$`);
 
 /** Removes the punctuation around a service that a pair has given, as in `paid service=cart, id=7`. */
-function takeService(entry: Entry, pairs: TextPair[]): void {
-  const { names, values, service, source, prose } = entry;
-  if (service === null || source?.names.service !== undefined || !prose.includes(`=${service}`)) return;
-  const [, quoted, value = quoted] = PUNCTUATED_SERVICE.exec(service) ?? [];
-  if (value === undefined) return;
-  entry.service = value;
-  for (const [place, name] of names.entries())
-    if (name === 'service' && values[place] === service) pairs.push({ name, value, place, isSpaced: true });
-}
-
-export function takePairs(entry: Entry): void {
-  if (!entry.prose.includes('=') || !PUNCTUATED_PAIR.test(entry.prose)) return;
-  const pairs = punctuatedIn(entry);
-  takeService(entry, pairs);
-  let removed = 0;
-  for (const pair of pairs.sort((one, other) => one.place - other.place)) {
-    pair.place -= removed;
-    if (!pair.isSpaced) continue;
-    removeField(entry, pair.place);
-    removed += 1;
-  }
-  entry.pairs = pairs;
+export function bareServiceOf(service: string): string {
+  const [, quoted, bare] = PUNCTUATED_SERVICE.exec(service) ?? [];
+  return quoted ?? bare ?? service;
 }

@@ -31,27 +31,28 @@ export function levelWithTrace(level: Level | null, text: string): Level | null 
   return hasTrace || IS_CRASH.test(text) || (level === null && IS_FAILURE.test(text)) ? 'error' : level;
 }
 
-/** Follows the location of a frame. `host=db.example.com:5432` is none. */
-const NO_PAIR = raw`(?<!(?:^|\s)[\w.@-]+=\S*)`;
+/** Each ends where its frame does, because a logger may append its own pairs. So may a line that only begins like a frame. */
 const FRAME = new RegExp(
-  `^(?:${anyOf({
-    'Python, with its source lines, also in a group or from loguru': raw`([ |]{0,64})[ >] File "[^"\n]*", line \d+.*(?:\r?\n\1 {3}.*)*`,
-    'Java, .NET and Node.js': raw`[ \t]+at \S.*(?:\.\w+|<anonymous>):(?:line |\d+:)?\d+\)?$${NO_PAIR}`,
-    'the source line of Node.js': raw`\S+:\d+${NO_PAIR}\r?\n.*\r?\n[ \t]*\^`,
-    Go: raw`\t\S+\.(?:go|s):\d+ .*`,
-    PHP: raw`#\d+ \S+\(\d+\): .*`,
+  `\n(?:${anyOf({
+    "Python's source lines, also in a group or from loguru": raw`(([ |]{0,64})[ >] File "[^"\n]*", line \d+(?:, in .*)?\r?\n)\2 {3}.*(?:\r?\n\2 {3}.*)*`,
+    'a name with spaces in Kotlin or Node.js': raw`[ \t]+at [A-Za-z][^\s=.]*\.[^\s=(]+ .*\([^\s()=]+\.\w+(?::\d+){1,2}\)$`,
+    'the source line of Node.js': raw`(?<=^[^\s=]+:\d+\r?\n).*(?=\r?\n[ \t]*\^)`,
+    Go: raw`\t\S+\.(?:go|s):\d+(?: (?:\+|[fs]p=|pc=)0x[\da-f]+)+`,
+    'the strings that a call in PHP got': raw`#\d+ \S+\(\d+\): [^\s(]+\(.*?'(?:, [^'=\n]*)?\)(?!\S)`,
   })})`,
   'gm',
 );
 
-/** Where a text has the frames of a stack trace, which may quote source code. Its first line is none. */
+/** Where the frames of a stack trace may have what looks like a pair. The first line of a text is no frame. */
 export function framesIn(text: string): { from: number; to: number }[] {
-  const firstEnd = text.indexOf('\n');
-  if (firstEnd < 0) return [];
-  return Array.from(text.matchAll(FRAME), ({ 0: frame, index }) => ({
-    from: Math.max(index, firstEnd),
-    to: index + frame.length,
-  }));
+  const lines = `\n${text}`;
+  const frames = [];
+  for (let found = FRAME.exec(lines); found !== null; found = FRAME.exec(lines)) {
+    const { 0: frame, 1: location = '', index } = found;
+    if (index > 0 || location !== '')
+      frames.push({ from: index + location.length, to: index + frame.length - 1 });
+  }
+  return frames;
 }
 
 /** loguru puts an empty line after each frame. */

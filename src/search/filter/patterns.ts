@@ -169,14 +169,11 @@ export interface PatternReader {
 /** It takes up to four ingredients. */
 export function patternReaderOf(ingredients: readonly Ingredient[], compose = composed): PatternReader {
   const readers = ingredients.map(({ fields, seesPairs, read }) => {
-    const all = fields.map((field) => ownReaderOf(field));
+    const all = fields.map((field) => ownReaderOf(field, seesPairs));
     return (entry: Entry): string | null => {
       let best: string | null = null;
       for (const valuesOf of all)
         for (const value of valuesOf(entry)) best = lowerOf(best, read(value, false) ?? null);
-      if (seesPairs)
-        for (const { name, value, isSpaced } of entry.pairs)
-          if (isSpaced && fields.includes(name)) best = lowerOf(best, read(value, false) ?? null);
       return best;
     };
   });

@@ -5,7 +5,7 @@ import { type Contents, hashOfName, type OpenBlock, UNKNOWN } from '../blocks/bl
 import { planesOf, readPlanes } from '../blocks/codes.ts';
 import { type CodesLayout, FIRST_ENTRY, OVERFLOW, ROLLBACK_REST } from '../blocks/layout.ts';
 import type { SectionWriter } from '../blocks/sections.ts';
-import type { Entry } from '../fields/entry.ts';
+import { type Entry, pairsOf } from '../fields/entry.ts';
 import { EXTRACTED } from '../fields/source.ts';
 import type { BlockTerms } from './block-terms.ts';
 
@@ -22,8 +22,9 @@ export class RollbackWriter {
     this.#recognized = new Uint16Array(rowsMax);
   }
 
-  add({ pairs, inFrames, level, statedLevel, service }: Entry, row: number): void {
-    for (const { name } of pairs) this.#addField(name, row);
+  add(entry: Entry, row: number): void {
+    const { inFrames, level, statedLevel, service } = entry;
+    for (const { name } of pairsOf(entry)) this.#addField(name, row);
     for (const name of inFrames.names) for (const end of ['', EXTRACTED]) this.#addField(name + end, row);
     if (inFrames.names.length === 0 && (level !== 'error' || statedLevel === 'error')) return;
     this.#recognized[row] = OVERFLOW;

@@ -29,7 +29,9 @@ const NOT_IN_KEY = ['level', 'severity', 'severity_text', 'lvl', 'stream'];
 /** Longer values are compared, but not looked up in the index. */
 const LOOKED_UP_CHARS_MAX = 128;
 
-function fieldReaderOf(names: readonly string[], readerFor = ownReaderOf): (entry: Entry) => ContextKey {
+const spacedReaderOf = (name: string) => ownReaderOf(name, true);
+
+function fieldReaderOf(names: readonly string[], readerFor = spacedReaderOf): (entry: Entry) => ContextKey {
   const readers = names.map((name) => ({ name, read: readerFor(name) }));
   return (entry) =>
     readers.flatMap(({ name, read }) =>
