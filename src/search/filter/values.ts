@@ -59,8 +59,12 @@ export function valueTestOf(term: Term): ValueTest {
       );
     case 'wildcard':
       return wildcardTest(term.parts.map(fold), isName || term.isWhole, term.position);
-    case 'expression':
-      return expressionTest(term.source, isName, term.position);
+    case 'expression': {
+      const whole = term.field === null ? null : wholeValueOf(term.source);
+      if (whole === null) return expressionTest(term.source, isName, term.position);
+      // The index finds the words of a whole value, such as an id, but not the text of an expression.
+      return { ...textTest(whole, true, term.field), test: (value) => value === whole };
+    }
     case 'test':
       return {
         words: [],
@@ -76,6 +80,19 @@ export function valueTestOf(term: Term): ValueTest {
     case 'range':
       return { test: rangeTest(term), words: [], needles: MAYBE, cost: 0 };
   }
+}
+
+const ONE_VALUE = /^\^((?:[^\\^$.*+?()[\]{}|]|\\[\\/^$.*+?()[\]{}|]|\\x\{[2-7][\da-f]\})+)\$$/;
+
+/** The only value that an expression such as `^Bob$` matches. Null for other expressions. */
+function wholeValueOf(source: string): string | null {
+  const literal = ONE_VALUE.exec(source)?.[1];
+  return (
+    literal?.replace(
+      /\\x\{(..)\}|\\(.)/g,
+      (_, code, one) => one ?? String.fromCharCode(Number(`0x${code}`)),
+    ) ?? null
+  );
 }
 
 function levelIn({ position }: Term, text: string): string {

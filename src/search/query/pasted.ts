@@ -12,6 +12,8 @@ const QUOTED = /"(?:[^"\\]|\\.)*"/gs;
 const NAME = String.raw`(?:[\p{L}\p{N}_.@-]|\\.){1,512}`;
 const VALUE = String.raw`(?:=?${QUOTED.source}|[^\s()"]+)`;
 const GROUP = String.raw`\(${NAME}:=?${QUOTED.source}(?:${QUOTED.source}|[^()"])*\)`;
+/** The page writes a case-sensitive value as `/^Bob$/`. */
+const ANCHORED = String.raw`/\^[^\s()"]*\$/`;
 /** Node.js writes `node:fs:12`, `node:internal/process` and `(node:7)`. */
 const OF_NODEJS = String.raw`node:(?:\w+[:/]|\d+\))`;
 /** A term on the level or the source. */
@@ -22,7 +24,7 @@ const FILTER_AFTER = new RegExp(
   'su',
 );
 const FILTER_BEFORE = new RegExp(
-  String.raw`^(${NARROWING}|(?:NOT\s+)?(?:${NAME}:=|_pattern:)${QUOTED.source})\s+(?:AND\s|(?!OR\s|or\s|\|\||\s))`,
+  String.raw`^(${NARROWING}|(?:NOT\s+)?(?:(?:${NAME}:=|_pattern:)${QUOTED.source}|${NAME}:${ANCHORED}))\s+(?:AND\s|(?!OR\s|or\s|\|\||\s))`,
   'su',
 );
 
