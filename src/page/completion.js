@@ -3,7 +3,7 @@
 
 import { inOrder } from '../display/line.js';
 import { byId, element } from './dom.js';
-import { escaped, quoted } from './filters.js';
+import { escaped, termFor } from './filters.js';
 import { count } from './format.js';
 import { isGroupFilterable } from './navigation.js';
 import { summaryOf } from './search.js';
@@ -166,12 +166,13 @@ async function valuesLike(name, part) {
       name,
       summaryOf('values', scope, { field: name, ...VALUES }, AbortSignal.timeout(5000)).catch(() => null),
     );
-  const known = (await values.get(name))?.values.filter(({ value }) => isGroupFilterable(name, value)) ?? [];
-  // Without `=`, a word would also find the values that contain it.
-  const isWhole = (/** @type {string} */ value) =>
-    /^(?:level|service):[\w-]+$|:\d+$/.test(`${name}:${value}`);
+  const answer = await values.get(name);
+  const known = answer?.values.filter(({ value }) => isGroupFilterable(name, value)) ?? [];
+  const isWhole = answer?.complete && answer.exact && answer.values.length < VALUES.limit;
+  const among = isWhole ? known.map(({ value }) => value) : null;
   return containing(known, ({ value }) => value, part).map(({ value, count: matches }) => [
-    `${escaped(name)}:${isWhole(value) ? value : `=${quoted(value)}`}`,
+    // A level, a service and a number match only as a whole, even without `=`.
+    termFor(name, [value], among).replace(/(?<=^level:|^service:)="([\w-]+)"$|(?<=:)="(\d+)"$/, '$1$2'),
     count(matches),
   ]);
 }

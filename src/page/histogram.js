@@ -3,7 +3,6 @@
 
 import { inOrder } from '../display/line.js';
 import { byId, element, fill, onClick, say, svgElement } from './dom.js';
-import { hasTwin } from './filters.js';
 import { count, moment, span, tick, zone } from './format.js';
 import { filterButton, go, isGroupFilterable, viewButton } from './navigation.js';
 import { roundUp } from './series.js';
@@ -241,11 +240,10 @@ function straysOf({ period }) {
 }
 
 /** @param {Series} series @param {Plot} plot */
-function keyOf({ name, colour, filter, total, isEstimate }, { format, series }) {
-  const values = series.map((one) => one.filter?.value);
+function keyOf({ name, colour, filter, total, isEstimate }, { format }) {
   const label =
     filter !== null && isGroupFilterable(filter.name, filter.value)
-      ? filterButton({ ...filter, isCased: hasTwin(filter.value, values) }, name, 'name')
+      ? filterButton(filter, name, 'name')
       : inOrder(name);
   return element(
     'span',

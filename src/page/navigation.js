@@ -5,7 +5,7 @@ import { byId, element } from './dom.js';
 import { quoted, withFilter } from './filters.js';
 import { placeIn, searchOf, viewIn } from './view.js';
 
-/** @import { Filter } from './filters.js' */
+/** @import { Among, Filter } from './filters.js' */
 /** @import { View } from './view.js' */
 
 /** A query has 4,096 characters at most, and its box one line. */
@@ -70,15 +70,15 @@ export function filterButton(filter, text, className) {
   const label = inOrder(`${filter.isExcluded ? 'Hide' : 'Only'} ${filter.name}: ${filter.value}`);
   const button = viewButton(label, inOrder(text), className, () => ({ q: withFilter(query.value, filter) }));
   // `fill` keeps an equal button with its handler, so a button for another term must differ.
-  if (filter.isCased) button.value = 'cased';
+  button.value = withFilter('', filter);
   return button;
 }
 
-/** The buttons + and −. @param {string} name @param {string} value */
-export const filterSigns = (name, value, isCased = false) =>
+/** The buttons + and −. @param {string} name @param {string} value @param {Among} among */
+export const filterSigns = (name, value, among = null) =>
   isFilterable(name, value)
     ? [false, true].map((isExcluded) =>
-        filterButton({ name, value, isExcluded, isCased }, isExcluded ? '−' : '+', 'sign'),
+        filterButton({ name, value, isExcluded, among }, isExcluded ? '−' : '+', 'sign'),
       )
     : [];
 

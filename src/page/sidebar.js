@@ -6,7 +6,6 @@ import { messageOf } from './api.js';
 import { counted } from './cells.js';
 import { learnFields } from './completion.js';
 import { byId, element, fill, say } from './dom.js';
-import { hasTwin } from './filters.js';
 import { count } from './format.js';
 import { currentView, filterSigns, isGroupFilterable, toggledColumn, viewButton } from './navigation.js';
 import { summaryOf, wholeSummaryOf } from './search.js';
@@ -166,14 +165,15 @@ function itemsOf(field) {
     : (shown?.values.get(name) ?? (shown?.signal.aborted ? 'Not counted' : 'Counting…'));
   if (typeof all === 'string') return [element('li', { className: 'quiet' }, all)];
   const amount = { highest: all.values[0]?.count ?? 1, isExact: all.exact && all.complete };
-  const listed = all.values.map(({ value }) => value);
+  const among =
+    amount.isExact && all.values.length < SAMPLE.values ? all.values.map(({ value }) => value) : null;
   return all.values.map(({ value, count: matches }) => {
     const label = element('span', { className: 'value' }, ...counted(value, { ...amount, matches }));
     return element(
       'li',
       {},
       label,
-      ...(isGroupFilterable(name, value) ? filterSigns(name, value, hasTwin(value, listed)) : []),
+      ...(isGroupFilterable(name, value) ? filterSigns(name, value, among) : []),
     );
   });
 }

@@ -35,6 +35,13 @@ const widened = (query, name) => withoutFilters(query, PICKED.slice(PICKED.index
 /** @param {string} query @param {string} name */
 const picksIn = (query, name) => requiredIn(query, name)?.values ?? [];
 
+/** Null if the list may lack a value. @param {string} name */
+function allValuesOf(name) {
+  const answer = answers.get(name);
+  const isWhole = answer?.complete && answer.exact && answer.values.length < VALUES_MAX;
+  return isWhole ? answer.values.map(({ value }) => value) : null;
+}
+
 /**
  * One request at a time: a browser has six connections to a logger, and the status needs one.
  * @param {View} view @param {Loading} loading
@@ -131,7 +138,7 @@ function itemOf(name, value, isPicked, amount) {
   if (!isGroupFilterable(name, value))
     return element('li', {}, element('span', { className: 'value' }, ...counted(value, amount)));
   const picking = (/** @type {string[]} */ values) => ({
-    q: withPicks(widened(typedQuery(), name), name, values),
+    q: withPicks(widened(typedQuery(), name), name, values, allValuesOf(name)),
   });
   const others = () => picksIn(typedQuery(), name).filter((one) => one !== value);
   // As in the menu of topics, the name chooses this value alone, and the box adds it to the others.
@@ -150,7 +157,7 @@ function itemOf(name, value, isPicked, amount) {
     {},
     box,
     pick,
-    isPicked ? '' : filterButton({ name, value, isExcluded: true }, '−', 'sign'),
+    isPicked ? '' : filterButton({ name, value, isExcluded: true, among: allValuesOf(name) }, '−', 'sign'),
   );
 }
 

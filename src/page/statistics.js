@@ -4,7 +4,7 @@ import { inOrder } from '../display/line.js';
 import { distinctErrorOf, inexactText, shareText } from '../display/shares.js';
 import { noMatchText, shortfallNote } from './coverage.js';
 import { byId, element, fill, say } from './dom.js';
-import { escaped, groupNamesIn, hasTwin, withFilter, withTerm } from './filters.js';
+import { escaped, groupNamesIn, withFilter, withTerm } from './filters.js';
 import { count, measure } from './format.js';
 import { currentView, filterButton, go, isGroupFilterable, typedQuery, viewButton } from './navigation.js';
 import { STATUS_FIELDS } from './requests.js';
@@ -176,15 +176,15 @@ export function showTable(answer, view) {
     ),
   ]);
   const highest = Math.max(0, ...groups.map((group) => statisticIn(group, sortedBy) ?? 0));
-  const listed = by.map((_, at) => groups.map((group) => group.by[at]));
+  const isWhole = answer?.complete && groupCount === groups.length;
+  const listed = by.map((_, at) => (isWhole ? groups.map((group) => group.by[at]) : null));
   /** @param {string} value @param {number} at @returns {Filter} */
-  const filterOf = (value, at) => {
-    const name = by[at] ?? '';
-    // Another spelling may be among the groups that are not listed. Kubernetes has only lower-case names.
-    const mayHaveTwin =
-      groupCount > groups.length && !SOURCES.includes(name) && value.toLowerCase() !== value.toUpperCase();
-    return { name, value, isExcluded: false, isCased: mayHaveTwin || hasTwin(value, listed[at] ?? []) };
-  };
+  const filterOf = (value, at) => ({
+    name: by[at] ?? '',
+    value,
+    isExcluded: false,
+    among: listed[at] ?? null,
+  });
   const rowOf = (/** @type {SearchStats['groups'][number]} */ group) => {
     const filters = group.by.map((value, at) => (value === null ? null : filterOf(value, at)));
     const bar = element('i');

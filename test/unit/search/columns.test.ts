@@ -3,8 +3,10 @@ import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
+import { termFor } from '../../../src/page/filters.js';
 import { Statistics } from '../../../src/search/aggregate/statistics.ts';
 import { decodeTimes, encodeTimes } from '../../../src/search/blocks/times.ts';
+import { entryOf } from '../../../src/search/fields/parse.ts';
 import { forRows, NO, YES } from '../../../src/search/filter/match-mask.ts';
 import { queryOf } from '../../../src/search/filter/query.ts';
 import { podOf, storedLines } from '../../support/collected-lines.ts';
@@ -43,6 +45,20 @@ describe('a block agrees with its records', () => {
           for (const field of FIELDS) one.checkField(field);
         },
       ),
+      SEEDED,
+    ));
+
+  it('on a whole value in its own case and in another', () =>
+    fc.assert(
+      fc.asyncProperty(fc.array(line, { minLength: 1, maxLength: 12 }), sizes, async (lines, given) => {
+        using one = await indexed(inputsOf(lines), given);
+        for (const { names, values } of lines.map((text) => entryOf(text, 0)))
+          for (const [at, value] of values.entries())
+            for (const spelling of names[at] && value.length <= 500 ? [value, value.toUpperCase()] : []) {
+              const text = termFor(names[at], [spelling]);
+              if (names[at] !== 'level') one.check(queryOf(text), text);
+            }
+      }),
       SEEDED,
     ));
 
