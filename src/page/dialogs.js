@@ -70,8 +70,26 @@ function whyNot(leads, alone, leader) {
   return leader === null ? 'There is no leader.' : `To transfer leadership, open the page of ${leader.id}.`;
 }
 
-/** Each change of the token loads the page again, so that no part of it keeps what the former token showed. */
+/**
+ * Each change of the token loads the page again, so that no part of it keeps what the former token showed.
+ * @param {string} text
+ */
+function use(text) {
+  useToken(text);
+  location.reload();
+}
+
+/** `notice` tells the user why, once the page has loaded again. */
+export function signOut(notice = '') {
+  // The address and the earlier queries name topics and values too.
+  forgetQueries();
+  history.replaceState({ notice }, '', location.pathname);
+  use('');
+}
+
 export function makeToken() {
+  const notice = history.state?.notice;
+  history.replaceState(null, '');
   const dialog = byId('token', HTMLDialogElement);
   const value = byId('token-value', HTMLInputElement);
   /** @param {string} reason */
@@ -81,30 +99,20 @@ export function makeToken() {
     byId('token-forget').hidden = token() === null;
     if (!dialog.open) dialog.showModal();
   };
-  /** @param {string} text */
-  const use = (text) => {
-    useToken(text);
-    location.reload();
-  };
   // The Back button may restore a page that an earlier token has filled.
   const loadedWith = token();
   addEventListener('pageshow', () => token() === loadedWith || location.reload());
   let wasDismissed = false;
   whenTokenWanted((reason) => {
     // Opens only once by itself: a user who closes it without a token can open it with the button.
-    if (!wasDismissed && !dialog.open) open(reason);
+    if (!wasDismissed && !dialog.open) open(notice || reason);
   });
   byId('token-open').addEventListener('click', () => open(''));
   byId('token-cancel').addEventListener('click', () => dialog.close());
   dialog.addEventListener('close', () => {
     wasDismissed = true;
   });
-  byId('token-forget').addEventListener('click', () => {
-    // The address and the earlier queries name topics and values too.
-    forgetQueries();
-    history.replaceState(null, '', location.pathname);
-    use('');
-  });
+  byId('token-forget').addEventListener('click', () => signOut());
   byId('token-form').addEventListener('submit', (event) => {
     event.preventDefault();
     const text = value.value.trim();

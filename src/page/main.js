@@ -3,7 +3,7 @@
 
 import { getJson, Refused, token } from './api.js';
 import { makeCharts, showStats } from './charts.js';
-import { makeToken, makeTransfer, transferSees } from './dialogs.js';
+import { makeToken, makeTransfer, signOut, transferSees } from './dialogs.js';
 import { byId, element, fill, sleep } from './dom.js';
 import { clock } from './format.js';
 import { GROUPS_MAX, showGroups, showGroupsUnknown } from './groups.js';
@@ -61,6 +61,9 @@ async function askStatus() {
   try {
     status = /** @type {Status} */ (await getJson('api/v1/status'));
   } catch (error) {
+    // Only this logger's status decides, because a forwarded request may reach a logger that does not know a new token yet.
+    if (lastAnswerMs !== null && error instanceof Refused && error.status === 401)
+      signOut(token() === null ? '' : 'The API no longer accepts your token, so you were signed out.');
     notice(away(error), 'bad');
     markOld(error);
     return;
