@@ -73,6 +73,9 @@ export async function has(page: Page, selector: string, wanted: readonly string[
   assert.deepEqual(await texts(), wanted);
 }
 
+/** Waits until the list has these messages. */
+export const shows = (page: Page, ...messages: string[]) => has(page, '#log .message', messages);
+
 export const press = (page: Page, name: string) =>
   page.getByRole('button', { name, exact: true }).first().click();
 export const queryOf = (page: Page) => page.getByRole('combobox', { name: 'Query' });

@@ -1,14 +1,13 @@
 // Tests what the page says about changes, crashes and rollouts without a query, in a real Chromium.
 import assert from 'node:assert/strict';
-import { after, before, describe, it, type TestContext } from 'node:test';
-import type { Browser, BrowserContextOptions, Page } from 'playwright-core';
+import { before, describe, it, type TestContext } from 'node:test';
+import type { BrowserContextOptions, Page } from 'playwright-core';
 import { FAILURES } from '../fixtures/failures/depot.ts';
 import { podOf } from '../support/collected-lines.ts';
-import { sharedConsul } from '../support/consul.ts';
 import { collectedRequest } from '../support/ingest.ts';
-import { Loggers } from '../support/loggers.ts';
 import { sendDepotLogs } from '../support/pod-logs.ts';
-import { assertAccessible, has, openPage, overflowing, press, search, startBrowser } from './browser.ts';
+import { assertAccessible, has, overflowing, press, search } from './browser.ts';
+import { browserSuite } from './suite.ts';
 
 const NOW_MS = Date.now();
 const event = (level: string, reason: string, text: string) =>
@@ -41,14 +40,10 @@ const LINES: Record<string, [string, number[], string][]> = {
 };
 
 describe('what changed, on the page', () => {
-  const consul = sharedConsul();
-  const ends: (() => Promise<void>)[] = [];
-  const owner = { after: (end: () => Promise<void>) => void ends.push(end), diagnostic: console.error };
-  let browser: Browser;
+  const suite = browserSuite();
   let api: string;
   before(async () => {
-    browser = await startBrowser(owner);
-    api = (await (await Loggers.start(owner, { consulUrls: consul().urls, count: 1 })).inSync()).api;
+    api = (await (await suite.startLoggers(1)).inSync()).api;
     await fetch(`${api}/api/v1/topics/pods`, { method: 'PUT' });
     const lines = Object.entries(LINES).flatMap(([namespace, all]) =>
       all.flatMap(([workload, minutes, line]) =>
@@ -67,17 +62,9 @@ describe('what changed, on the page', () => {
     const headers = { 'content-type': 'application/json', 'dlog-topic': 'pods' };
     assert.ok((await fetch(`${api}/v1/logs`, { method: 'POST', headers, body: collectedRequest(lines) })).ok);
   });
-  after(async () => {
-    for (const end of ends.reverse()) await end();
-  });
 
-  async function open(t: TestContext, address: string, options: BrowserContextOptions = {}): Promise<Page> {
-    const { page, errors } = await openPage(browser, `${api}/?topic=pods&${address}`, options, '#levels b');
-    t.after(async () => {
-      await page.context().close();
-      assert.deepEqual(errors, []);
-    });
-    return page;
+  function open(t: TestContext, address: string, options: BrowserContextOptions = {}): Promise<Page> {
+    return suite.open(t, `${api}/?topic=pods&${address}`, options, '#levels b');
   }
 
   it('names the workloads and causes of ten real failures on one screen', async (t) => {

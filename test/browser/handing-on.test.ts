@@ -1,12 +1,11 @@
 // Tests how a finding gets from one person to the next, in a real Chromium: links, ids, UTC and keys.
 import assert from 'node:assert/strict';
-import { after, before, describe, it, type TestContext } from 'node:test';
-import type { Browser, BrowserContextOptions, Page } from 'playwright-core';
+import { before, describe, it, type TestContext } from 'node:test';
+import type { BrowserContextOptions, Page } from 'playwright-core';
 import { runInProcess } from '../support/cli-in-process.ts';
-import { sharedConsul } from '../support/consul.ts';
 import { eventually } from '../support/eventually.ts';
-import { Loggers } from '../support/loggers.ts';
-import { assertAccessible, has, openPage, overflowing, press, queryOf, startBrowser } from './browser.ts';
+import { assertAccessible, has, overflowing, press, queryOf, shows } from './browser.ts';
+import { browserSuite, sendLines } from './suite.ts';
 
 const ID = '4bf92f3577b34da6a3ce929d0e0e4736';
 const line = (time: number, msg: string, more = {}) => JSON.stringify({ level: 'info', time, msg, ...more });
@@ -19,32 +18,16 @@ const TOPICS = {
 };
 
 describe('handing on what the page shows', () => {
-  const consul = sharedConsul();
-  const ends: (() => Promise<void>)[] = [];
-  const owner = { after: (end: () => Promise<void>) => void ends.push(end), diagnostic: console.error };
-  let browser: Browser;
+  const suite = browserSuite();
   let api: string;
-  const send = (topic: string, lines: readonly string[]) =>
-    fetch(`${api}/api/v1/topics/${topic}/lines`, { method: 'POST', body: lines.join('\n') });
+  const send = (topic: string, lines: readonly string[]) => sendLines(api, topic, lines);
   before(async () => {
-    browser = await startBrowser(owner);
-    api = (await (await Loggers.start(owner, { consulUrls: consul().urls, count: 1 })).inSync()).api;
-    for (const [topic, lines] of Object.entries(TOPICS)) {
-      await fetch(`${api}/api/v1/topics/${topic}`, { method: 'PUT' });
-      await send(topic, lines);
-    }
-  });
-  after(async () => {
-    for (const end of ends.reverse()) await end();
+    api = (await (await suite.startLoggers(1)).inSync()).api;
+    for (const [topic, lines] of Object.entries(TOPICS)) await send(topic, lines);
   });
 
-  async function open(t: TestContext, url: string, options: BrowserContextOptions = {}): Promise<Page> {
-    const { page, errors } = await openPage(browser, url, options, '#levels b');
-    t.after(async () => {
-      await page.context().close();
-      assert.deepEqual(errors, []);
-    });
-    return page;
+  function open(t: TestContext, url: string, options: BrowserContextOptions = {}): Promise<Page> {
+    return suite.open(t, url, options, '#levels b');
   }
 
   function dlogPage(t: TestContext, link: string): Promise<string> {
@@ -61,8 +44,6 @@ describe('handing on what the page shows', () => {
     await page.locator(within).getByText('Link copied.').waitFor();
     return page.evaluate('window.copied');
   }
-
-  const shows = (page: Page, ...messages: string[]) => has(page, '#log .message', messages);
 
   it("copies links without the secret of dlog page, which a colleague's dlog page opens", async (t) => {
     const mine = await dlogPage(t, '?topic=fresh&since=15m');

@@ -1,20 +1,9 @@
 // Tests what the Logs view offers in an incident, in a real Chromium: context, order, several topics, fields, statistics and downloads.
 import assert from 'node:assert/strict';
-import { after, before, describe, it, type TestContext } from 'node:test';
-import type { Browser, BrowserContextOptions, Page } from 'playwright-core';
-import { sharedConsul } from '../support/consul.ts';
-import { Loggers } from '../support/loggers.ts';
-import {
-  assertAccessible,
-  download,
-  has,
-  openPage,
-  overflowing,
-  press,
-  queryOf,
-  search,
-  startBrowser,
-} from './browser.ts';
+import { before, describe, it, type TestContext } from 'node:test';
+import type { BrowserContextOptions, Page } from 'playwright-core';
+import { assertAccessible, download, has, overflowing, press, queryOf, search, shows } from './browser.ts';
+import { browserSuite, sendLines } from './suite.ts';
 
 const START_MS = Date.UTC(2026, 0, 31, 12);
 const json = (minute: number, service: string, msg: string, more = {}): string =>
@@ -51,42 +40,19 @@ const TOPICS = {
 };
 
 describe('the Logs view in an incident', () => {
-  const consul = sharedConsul();
-  const ends: (() => Promise<void>)[] = [];
-  const owner = { after: (end: () => Promise<void>) => void ends.push(end), diagnostic: console.error };
-  let browser: Browser;
+  const suite = browserSuite();
   let api: string;
   before(async () => {
-    browser = await startBrowser(owner);
-    const loggers = await Loggers.start(owner, { consulUrls: consul().urls, count: 1 });
+    const loggers = await suite.startLoggers(1);
     api = (await loggers.inSync()).api;
-    for (const [topic, lines] of Object.entries(TOPICS)) {
-      await fetch(`${api}/api/v1/topics/${topic}`, { method: 'PUT' });
-      await send(topic, lines);
-    }
-  });
-  after(async () => {
-    for (const end of ends.reverse()) await end();
+    for (const [topic, lines] of Object.entries(TOPICS)) await send(topic, lines);
   });
 
-  async function send(topic: string, lines: readonly string[]): Promise<void> {
-    const answer = await fetch(`${api}/api/v1/topics/${topic}/lines`, {
-      method: 'POST',
-      body: lines.join('\n'),
-    });
-    assert.equal(answer.status, 200);
-  }
+  const send = (topic: string, lines: readonly string[]) => sendLines(api, topic, lines);
 
-  async function open(t: TestContext, search: string, options: BrowserContextOptions = {}): Promise<Page> {
-    const { page, errors } = await openPage(browser, `${api}/?since=all&${search}`, options, '#levels b');
-    t.after(async () => {
-      await page.context().close();
-      assert.deepEqual(errors, []);
-    });
-    return page;
+  function open(t: TestContext, search: string, options: BrowserContextOptions = {}): Promise<Page> {
+    return suite.open(t, `${api}/?since=all&${search}`, options, '#levels b');
   }
-
-  const shows = (page: Page, ...messages: string[]) => has(page, '#log .message', messages);
 
   it('orders by the time of the event, also live, and in both directions', async (t) => {
     const page = await open(t, 'topic=late');

@@ -1,21 +1,11 @@
 // Tests the Logs view in a laptop's window, with the demo's logs: the list of trouble must leave room for readable lines.
 import assert from 'node:assert/strict';
-import { after, before, describe, it, type TestContext } from 'node:test';
-import type { Browser, Page } from 'playwright-core';
-import { sharedConsul } from '../support/consul.ts';
-import { Loggers } from '../support/loggers.ts';
+import { before, describe, it, type TestContext } from 'node:test';
+import type { Page } from 'playwright-core';
 import { PREFIXES, SPAN_ID, TRACE_ID } from '../support/page-texts.ts';
 import { POD_LOGS, sendDepotLogs, sendPodLogs } from '../support/pod-logs.ts';
-import {
-  assertAccessible,
-  download,
-  has,
-  openPage,
-  press,
-  queryOf,
-  search,
-  startBrowser,
-} from './browser.ts';
+import { assertAccessible, download, has, press, queryOf, search } from './browser.ts';
+import { browserSuite, sendLines } from './suite.ts';
 
 const LINES = [
   'E0102 10:07:09.002000       1 sync.go:71] lease was lost',
@@ -55,15 +45,11 @@ const inSight = (page: Page, selector: string) =>
   );
 
 describe('the Logs view on a laptop', () => {
-  const consul = sharedConsul();
-  const ends: (() => Promise<void>)[] = [];
-  const owner = { after: (end: () => Promise<void>) => void ends.push(end), diagnostic: console.error };
-  let browser: Browser;
+  const suite = browserSuite();
   let api: string;
   let otherApi: string;
   before(async () => {
-    browser = await startBrowser(owner);
-    const loggers = await Loggers.start(owner, { consulUrls: consul().urls, count: 2 });
+    const loggers = await suite.startLoggers(2);
     const leader = await loggers.inSync();
     api = leader.api;
     otherApi = loggers.others(leader)[0].api;
@@ -74,27 +60,12 @@ describe('the Logs view on a laptop', () => {
       spring: SPRING,
       traced: TRACED,
       dated: DATED,
-    })) {
-      await fetch(`${api}/api/v1/topics/${topic}`, { method: 'PUT' });
-      await fetch(`${api}/api/v1/topics/${topic}/lines`, { method: 'POST', body: lines.join('\n') });
-    }
-  });
-  after(async () => {
-    for (const end of ends.reverse()) await end();
+    }))
+      await sendLines(api, topic, lines);
   });
 
-  async function open(t: TestContext, address = 'topic=pods', shown = '#trouble li'): Promise<Page> {
-    const { page, errors } = await openPage(
-      browser,
-      `${api}/?${address}`,
-      { viewport: { width: 1366, height: 680 } },
-      shown,
-    );
-    t.after(async () => {
-      await page.context().close();
-      assert.deepEqual(errors, []);
-    });
-    return page;
+  function open(t: TestContext, address = 'topic=pods', shown = '#trouble li'): Promise<Page> {
+    return suite.open(t, `${api}/?${address}`, { viewport: { width: 1366, height: 680 } }, shown);
   }
   const openMixed = (t: TestContext, query: string) =>
     open(t, `topic=mixed&since=all&q=${query}`, '#log .row');

@@ -3,22 +3,12 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { createServer, request } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { after, before, describe, it, type TestContext } from 'node:test';
-import type { Browser, Page } from 'playwright-core';
+import { before, describe, it, type TestContext } from 'node:test';
+import type { Page } from 'playwright-core';
 import { Producer } from '../../src/client/index.ts';
-import { sharedConsul } from '../support/consul.ts';
 import { eventually } from '../support/eventually.ts';
-import { Loggers } from '../support/loggers.ts';
-import {
-  assertAccessible,
-  download,
-  has,
-  openPage,
-  press,
-  queryOf,
-  search,
-  startBrowser,
-} from './browser.ts';
+import { assertAccessible, download, has, press, queryOf, search } from './browser.ts';
+import { browserSuite } from './suite.ts';
 
 const RECORDS = 5000;
 const JSON_AT = 1234;
@@ -41,17 +31,14 @@ const APP = '/?topic=app&since=all';
 const JSON_VALUE = '{"order":12345678901234567890,"state":"Paid"}';
 
 describe('the log on the status page', () => {
-  const consul = sharedConsul();
-  const ends: (() => Promise<void>)[] = [];
-  const owner = { after: (end: () => Promise<void>) => void ends.push(end), diagnostic: console.error };
-  let browser: Browser;
+  const suite = browserSuite();
   let api: string;
   let producer: Producer;
   before(async () => {
-    browser = await startBrowser(owner);
-    const loggers = await Loggers.start(owner, { consulUrls: consul().urls, count: 1 });
+    const loggers = await suite.startLoggers(1);
     api = (await loggers.inSync()).api;
     producer = new Producer({ target: api });
+    suite.owner.after(() => producer.close());
     const values = Array.from({ length: RECORDS }, (_, at) =>
       at === JSON_AT ? JSON_VALUE : `Message: ${at}`,
     );
@@ -65,17 +52,9 @@ describe('the log on the status page', () => {
     await producer.client.createTopic('app');
     await sendLines('app', LINES);
   });
-  after(async () => {
-    await producer.close();
-    for (const end of ends.reverse()) await end();
-  });
 
   async function open(t: TestContext, path = '/', at = api): Promise<Page> {
-    const { page, errors } = await openPage(browser, at + path);
-    t.after(async () => {
-      await page.context().close();
-      assert.deepEqual(errors, []);
-    });
+    const page = await suite.open(t, at + path);
     await page.locator('#log .row, .nothing:not([hidden])').first().waitFor({ state: 'attached' });
     return page;
   }

@@ -1,24 +1,13 @@
 // Walks through incidents on the lines that the real collector sent from a shop's pods, in a real Chromium.
 import assert from 'node:assert/strict';
-import { after, before, describe, it, type TestContext } from 'node:test';
-import type { Browser, BrowserContextOptions, Page } from 'playwright-core';
-import { sharedConsul } from '../support/consul.ts';
+import { before, describe, it, type TestContext } from 'node:test';
+import type { BrowserContextOptions, Page } from 'playwright-core';
 import { collectedRequest } from '../support/ingest.ts';
-import { Loggers } from '../support/loggers.ts';
 import { PODS_SETTINGS, sendLines } from '../support/namespaces.ts';
 import { POD_LOGS, podLogRequests, sendPodLogs } from '../support/pod-logs.ts';
 import { EVENT, lineAt, podOf } from '../support/shop-pods.ts';
-import {
-  assertAccessible,
-  download,
-  has,
-  openPage,
-  overflowing,
-  press,
-  queryOf,
-  search,
-  startBrowser,
-} from './browser.ts';
+import { assertAccessible, download, has, overflowing, press, queryOf, search } from './browser.ts';
+import { browserSuite } from './suite.ts';
 
 const END_MS = Date.now();
 /** The sidebar finds the names of fields in so many matches. */
@@ -47,34 +36,17 @@ const countsOf = (lines: typeof LINES, name: 'namespace' | 'pod'): string[] =>
     .map(([value, all]) => `${value} ${number(all)}`);
 
 describe('the Logs view on the lines of pods', () => {
-  const consul = sharedConsul();
-  const ends: (() => Promise<void>)[] = [];
-  const owner = { after: (end: () => Promise<void>) => void ends.push(end), diagnostic: console.error };
-  let browser: Browser;
+  const suite = browserSuite();
   let api: string;
   before(async () => {
-    browser = await startBrowser(owner);
-    const loggers = await Loggers.start(owner, { consulUrls: consul().urls, count: 1 });
+    const loggers = await suite.startLoggers(1);
     api = (await loggers.inSync()).api;
     await sendPodLogs(api, END_MS);
   });
-  after(async () => {
-    for (const end of ends.reverse()) await end();
-  });
 
-  async function open(t: TestContext, address: string, options: BrowserContextOptions = {}): Promise<Page> {
+  function open(t: TestContext, address: string, options: BrowserContextOptions = {}): Promise<Page> {
     const viewport = { width: 1280, height: 800 };
-    const { page, errors } = await openPage(
-      browser,
-      `${api}/${address}`,
-      { viewport, ...options },
-      '#levels b',
-    );
-    t.after(async () => {
-      await page.context().close();
-      assert.deepEqual(errors, []);
-    });
-    return page;
+    return suite.open(t, `${api}/${address}`, { viewport, ...options }, '#levels b');
   }
   const listOf = (name: string) => `#sources details:has(summary bdi:text-is("${name}")) .value`;
   const pick = (page: Page, name: string, value: string) =>

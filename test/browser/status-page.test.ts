@@ -7,15 +7,14 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { after, before, describe, it } from 'node:test';
-import type { Browser } from 'playwright-core';
+import { describe, it } from 'node:test';
 import { Producer } from '../../src/client/index.ts';
-import { sharedConsul } from '../support/consul.ts';
 import { damageFirstSegment } from '../support/damaged-log.ts';
 import { eventually } from '../support/eventually.ts';
 import { Loggers } from '../support/loggers.ts';
 import { SteadyProducer } from '../support/steady-producer.ts';
-import { assertAccessible, openPage, overflowing, startBrowser } from './browser.ts';
+import { assertAccessible, openPage, overflowing } from './browser.ts';
+import { browserSuite } from './suite.ts';
 
 const CALM = 30;
 const ROWS = 100;
@@ -24,15 +23,7 @@ const WRITER = 'writer'.padEnd(32, 'x');
 const OPERATOR = 'operator'.padEnd(32, 'x');
 
 describe('the status page', () => {
-  const consul = sharedConsul();
-  const ends: (() => Promise<void>)[] = [];
-  let browser: Browser;
-  before(async () => {
-    browser = await startBrowser({ after: (end) => void ends.push(end) });
-  });
-  after(async () => {
-    for (const end of ends) await end();
-  });
+  const { consul, browser } = browserSuite();
 
   it('shows the new leader after a failover, and continues the log', async (t) => {
     const loggers = await Loggers.start(t, { consulUrls: consul().urls });
@@ -40,7 +31,7 @@ describe('the status page', () => {
     await producer.more(CALM);
     const old = await loggers.inSync();
     const [survivor] = loggers.others(old);
-    const { page, errors } = await openPage(browser, survivor!.api);
+    const { page, errors } = await openPage(browser(), survivor!.api);
     t.after(() => page.context().close());
     const fact = (name: string) => page.locator('#facts div', { hasText: name }).locator('dd');
     const lastOffset = async (): Promise<number> =>
@@ -79,7 +70,7 @@ describe('the status page', () => {
   it('reports that the logger does not answer, and recovers by itself', async (t) => {
     const loggers = await Loggers.start(t, { consulUrls: consul().urls });
     const [logger] = loggers.others(await loggers.inSync());
-    const { page, errors } = await openPage(browser, logger!.api);
+    const { page, errors } = await openPage(browser(), logger!.api);
     t.after(() => page.context().close());
     const badge = page.locator('#role');
     const colours = (): Promise<string[]> =>
@@ -117,7 +108,7 @@ describe('the status page', () => {
   it('reports a missing member on a follower’s page too', async (t) => {
     const loggers = await Loggers.start(t, { consulUrls: consul().urls });
     const [one, other] = loggers.others(await loggers.inSync());
-    const { page } = await openPage(browser, one!.api);
+    const { page } = await openPage(browser(), one!.api);
     t.after(() => page.context().close());
     await page.locator('#notice.good').waitFor();
     await other!.kill();
@@ -133,7 +124,7 @@ describe('the status page', () => {
     await using orders = new Producer({ target: loggers.apis, topic: 'orders' });
     await orders.send(['first', 'second', 'third']);
     await producer.client.setGroupOffset('billing', 'orders', 1);
-    const { page, errors } = await openPage(browser, `${follower!.api}/#topics`);
+    const { page, errors } = await openPage(browser(), `${follower!.api}/#topics`);
     t.after(() => page.context().close());
     await page.locator('#groups').getByText('orders: 2').waitFor();
     const status = async (query: string) =>
@@ -157,7 +148,7 @@ describe('the status page', () => {
     damaged.start();
     await loggers.inSync();
     assert.equal((await fetch(`${damaged.api}/api/v1/log?offset=0&limit=1`)).status, 500);
-    const { page, errors } = await openPage(browser, `${damaged.api}/#cluster`);
+    const { page, errors } = await openPage(browser(), `${damaged.api}/#cluster`);
     t.after(() => page.context().close());
     await page.getByText(`The log of ${damaged.id} is damaged`).waitFor();
     assert.match((await page.locator('#notice').getAttribute('class')) ?? '', /bad/);
@@ -173,7 +164,7 @@ describe('the status page', () => {
     }).listen(0, '127.0.0.1');
     t.after(() => stranger.close().closeAllConnections());
     await once(stranger, 'listening');
-    const page = await browser.newPage();
+    const page = await browser().newPage();
     t.after(() => page.close());
     const send = (mode: string): Promise<number> =>
       page.evaluate(
@@ -199,7 +190,7 @@ describe('the status page', () => {
   it('reports that there is no leader', async (t) => {
     const loggers = await Loggers.start(t, { consulUrls: consul().urls });
     const [last, ...rest] = loggers.all;
-    const { page } = await openPage(browser, `${last!.api}/#cluster`);
+    const { page } = await openPage(browser(), `${last!.api}/#cluster`);
     t.after(() => page.context().close());
     await Promise.all(rest.map((logger) => logger.kill()));
     await page.getByText('There is no leader: nothing can be appended').waitFor();
@@ -211,7 +202,7 @@ describe('the status page', () => {
     const loggers = await Loggers.start(t, { consulUrls: consul().urls });
     const leader = await loggers.inSync();
     const [target] = loggers.others(leader);
-    const { page, errors } = await openPage(browser, leader.api);
+    const { page, errors } = await openPage(browser(), leader.api);
     t.after(() => page.context().close());
     const focused = (): Promise<string> => page.evaluate('document.activeElement.id');
     const tabTo = async (id: string): Promise<void> => {
@@ -267,7 +258,7 @@ describe('the status page', () => {
     const producer = new Producer({ target: loggers.apis, token: WRITER });
     t.after(() => producer.close());
     await producer.send('before the token');
-    const { page, errors } = await openPage(browser, logger!.api, {}, '#token[open]');
+    const { page, errors } = await openPage(browser(), logger!.api, {}, '#token[open]');
     t.after(() => page.context().close());
     const reads: string[] = [];
     page.on('request', (request) => {
@@ -291,7 +282,7 @@ describe('the status page', () => {
     assert.equal(await page.evaluate('Object.values(sessionStorage).join()'), READER);
     assert.equal(await page.evaluate('localStorage.length + document.cookie.length'), 0);
     assert.ok(!page.url().includes(READER), 'nor in the address');
-    const other = await openPage(browser, logger!.api, {}, '#token[open]');
+    const other = await openPage(browser(), logger!.api, {}, '#token[open]');
     await other.page.context().close();
 
     await page.getByRole('button', { name: 'Token' }).click();
@@ -303,7 +294,7 @@ describe('the status page', () => {
 
   it('cuts off no column, however long the names are', async (t) => {
     const loggers = await Loggers.start(t, { consulUrls: consul().urls });
-    const { page, errors } = await openPage(browser, `${(await loggers.inSync()).api}/#cluster`);
+    const { page, errors } = await openPage(browser(), `${(await loggers.inSync()).api}/#cluster`);
     t.after(() => page.context().close());
     await page.route(/\/api\/v1\/(status|history)$/, async (route) => {
       const response = await route.fetch();
@@ -339,7 +330,7 @@ describe('the status page', () => {
       const leader = await loggers.inSync();
       for (const width of [360, 1600]) {
         const viewport = { width, height: 900 };
-        const { page, errors } = await openPage(browser, leader.api, { colorScheme, viewport });
+        const { page, errors } = await openPage(browser(), leader.api, { colorScheme, viewport });
         const views = { Logs: '#line-fields summary', Topics: '#topics-rows tr', Cluster: '.uplot' };
         for (const [name, content] of Object.entries(views)) {
           await page.getByRole('link', { name, exact: true }).click();

@@ -1,22 +1,12 @@
 // Tests that links, downloads, the live list and statistics agree with the screen, and that the page tells "none" from "unknown".
 import assert from 'node:assert/strict';
-import { after, before, describe, it, type TestContext } from 'node:test';
+import { before, describe, it, type TestContext } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Browser, Page } from 'playwright-core';
-import { sharedConsul } from '../support/consul.ts';
+import type { Page } from 'playwright-core';
 import { collectedRequest } from '../support/ingest.ts';
-import { Loggers } from '../support/loggers.ts';
 import { lineAt, podOf } from '../support/shop-pods.ts';
-import {
-  assertAccessible,
-  download,
-  has,
-  openPage,
-  press,
-  queryOf,
-  search,
-  startBrowser,
-} from './browser.ts';
+import { assertAccessible, download, has, press, queryOf, search, shows } from './browser.ts';
+import { browserSuite, sendLines } from './suite.ts';
 
 const HOUR_MS = 3_600_000;
 const NOON_MS = Date.UTC(2026, 0, 31, 12);
@@ -24,36 +14,16 @@ const line = (time: number, msg: string, more = {}) => JSON.stringify({ level: '
 const CELLS = '#statistics-rows :is(th, .number)';
 
 describe('what the Logs view says is true', () => {
-  const consul = sharedConsul();
-  const ends: (() => Promise<void>)[] = [];
-  const owner = { after: (end: () => Promise<void>) => void ends.push(end), diagnostic: console.error };
-  let browser: Browser;
+  const suite = browserSuite();
   let api: string;
   before(async () => {
-    browser = await startBrowser(owner);
-    api = (await (await Loggers.start(owner, { consulUrls: consul().urls, count: 1 })).inSync()).api;
-  });
-  after(async () => {
-    for (const end of ends.reverse()) await end();
+    api = (await (await suite.startLoggers(1)).inSync()).api;
   });
 
-  async function send(topic: string, lines: readonly string[]): Promise<void> {
-    await fetch(`${api}/api/v1/topics/${topic}`, { method: 'PUT' });
-    const answer = await fetch(`${api}/api/v1/topics/${topic}/lines`, {
-      method: 'POST',
-      body: lines.join('\n'),
-    });
-    assert.equal(answer.status, 200);
-  }
+  const send = (topic: string, lines: readonly string[]) => sendLines(api, topic, lines);
 
-  async function open(t: TestContext, address: string): Promise<Page> {
-    const { page, errors } = await openPage(browser, `${api}/${address}`, { timezoneId: 'UTC' }, '#levels b');
-    t.after(async () => {
-      await page.unrouteAll({ behavior: 'ignoreErrors' });
-      await page.context().close();
-      assert.deepEqual(errors, []);
-    });
-    return page;
+  function open(t: TestContext, address: string): Promise<Page> {
+    return suite.open(t, `${api}/${address}`, { timezoneId: 'UTC' }, '#levels b');
   }
 
   async function copiedLink(page: Page): Promise<string> {
@@ -65,7 +35,6 @@ describe('what the Logs view says is true', () => {
     return page.evaluate('window.copied');
   }
 
-  const shows = (page: Page, ...messages: string[]) => has(page, '#log .message', messages);
   const saved = async (page: Page) =>
     (await download(page, 'NDJSON'))
       .trimEnd()
@@ -183,6 +152,74 @@ describe('what the Logs view says is true', () => {
     }
     await page.locator('#statistics').getByRole('button', { name: 'Only user: ann' }).click();
     assert.equal(await queryOf(page).inputValue(), 'user:="ann"');
+  });
+
+  it('tells spellings apart in an opened row, a completion and a cut list', async (t) => {
+    const users = ['Bob', 'bob', 'bob', ...['a', 'b', 'c', 'd'].flatMap((user) => [user, user])];
+    await send(
+      'spellings',
+      users.map((user, at) =>
+        line(NOON_MS + at, `line ${at}`, { user, ...(user === 'bob' && { took: at }) }),
+      ),
+    );
+    const page = await open(t, '?topic=spellings&since=all');
+    const reset = async () => {
+      await search(page, '');
+      await has(page, '#levels b', ['11 matches']);
+      await page.locator('#log .row').nth(10).waitFor();
+    };
+    for (const [text, name, messages] of [
+      ['line 0', 'Only user: Bob', ['line 0']],
+      ['line 2', 'Only user: bob', ['line 2', 'line 1']],
+    ] as const) {
+      await page.locator('#log .row', { hasText: text }).locator('.opener').click();
+      await page.locator('#log').getByRole('button', { name, exact: true }).click();
+      await shows(page, ...messages);
+      await reset();
+    }
+
+    // The five most frequent values do not include Bob.
+    await page.locator('#line-fields summary', { hasText: 'user' }).click();
+    await page.locator('#fields').getByRole('button', { name: 'Only user: bob', exact: true }).click();
+    await shows(page, 'line 2', 'line 1');
+    await reset();
+
+    await queryOf(page).fill('user:bo');
+    await page.locator('#log-suggestions li', { hasText: /Bob/ }).click();
+    await page.keyboard.press('Enter');
+    await shows(page, 'line 0');
+
+    // No line of Bob has the measured field.
+    await page.goto(`${api}/?topic=spellings&since=all&show=statistics&by=user&stat=max&field=took`);
+    await page.locator('#statistics').getByRole('button', { name: 'Only user: bob', exact: true }).click();
+    await has(page, '#levels b', ['2 matches']);
+  });
+
+  it('picks sources whose names differ only in case', async (t) => {
+    await fetch(`${api}/api/v1/topics/sources`, { method: 'PUT' });
+    const pods = ['Web', 'web', 'db'];
+    await fetch(`${api}/v1/logs`, {
+      method: 'POST',
+      headers: { 'content-type': 'application/json', 'dlog-topic': 'sources' },
+      body: collectedRequest(pods.map((pod, at) => lineAt(at, podOf('shop', pod, 'app'), `from ${pod}`))),
+    });
+    const page = await open(t, '?topic=sources&since=all');
+    const box = (pod: string) => page.getByRole('checkbox', { name: `pod ${pod}`, exact: true });
+    await page.locator('#sources .value', { hasText: /^web/ }).click();
+    await shows(page, 'from web');
+    await box('db').click();
+    await shows(page, 'from db', 'from web');
+    await page.reload();
+    await box('Web').waitFor();
+    assert.deepEqual(await Promise.all(pods.map((pod) => box(pod).isChecked())), [false, true, true]);
+    await box('web').click();
+    await shows(page, 'from db');
+    await box('Web').click();
+    await shows(page, 'from db', 'from Web');
+    await search(page, '');
+    await shows(page, 'from db', 'from web', 'from Web');
+    await press(page, 'Hide pod: Web');
+    await shows(page, 'from db', 'from web');
   });
 
   it('offers no filter for a value that the API has cut, because it would find nothing', async (t) => {

@@ -3,36 +3,29 @@ import assert from 'node:assert/strict';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { after, before, describe, it, type TestContext } from 'node:test';
-import type { Browser, Page } from 'playwright-core';
+import { before, describe, it, type TestContext } from 'node:test';
+import type { Page } from 'playwright-core';
 import { Producer } from '../../src/client/index.ts';
-import { sharedConsul } from '../support/consul.ts';
 import type { LoggerProcess } from '../support/logger-process.ts';
 import { Loggers } from '../support/loggers.ts';
-import { assertAccessible, has, openPage, press, queryOf, search, startBrowser } from './browser.ts';
+import { assertAccessible, has, press, queryOf, search } from './browser.ts';
+import { browserSuite } from './suite.ts';
 
 const ADMIN = 'admin'.padEnd(32, 'x');
 const READER = 'reader'.padEnd(32, 'x');
 const LINES = ['Ann Lee', 'say "hi" now'].map((user) => JSON.stringify({ level: 'info', msg: 'paid', user }));
 
 describe('what the page says about its state', () => {
-  const consul = sharedConsul();
-  const ends: (() => Promise<void>)[] = [];
-  const owner = { after: (end: () => Promise<void>) => void ends.push(end), diagnostic: console.error };
-  let browser: Browser;
+  const suite = browserSuite();
   let loggers: Loggers;
   let producer: Producer;
   before(async () => {
-    browser = await startBrowser(owner);
-    loggers = await Loggers.start(owner, { consulUrls: consul().urls });
+    loggers = await suite.startLoggers(3);
     producer = new Producer({ target: loggers.apis });
+    suite.owner.after(() => producer.close());
     await producer.client.createTopic('orders');
     await send('orders');
     await producer.client.setGroupOffset('billing', 'orders', 1);
-  });
-  after(async () => {
-    await producer.close();
-    for (const end of ends.reverse()) await end();
   });
 
   async function send(topic: string): Promise<void> {
@@ -40,13 +33,8 @@ describe('what the page says about its state', () => {
     await writer.send(LINES);
   }
 
-  async function open(t: TestContext, url: string, shown?: string): Promise<Page> {
-    const { page, errors } = await openPage(browser, url, {}, shown);
-    t.after(async () => {
-      await page.context().close();
-      assert.deepEqual(errors, []);
-    });
-    return page;
+  function open(t: TestContext, url: string, shown?: string): Promise<Page> {
+    return suite.open(t, url, {}, shown);
   }
 
   const follower = async () => loggers.others(await loggers.inSync())[0] as LoggerProcess;
@@ -141,13 +129,14 @@ describe('what the page says about its state', () => {
     await has(page, '#topics-rows tr:has(a:text-is("many")) td:nth-child(7)', [`${first} · 196 more`]);
   });
 
-  it('tells a rejected token from a dead logger, and keeps nothing after signing out', async (t) => {
+  /** Opens the topic payroll of a logger that needs tokens. `revoke` removes READER from them. */
+  async function openGuarded(t: TestContext) {
     const directory = await mkdtemp(join(tmpdir(), 'distributed-logger-page-'));
     t.after(() => rm(directory, { recursive: true, force: true }));
     await writeFile(join(directory, 'read'), `${READER}\n${ADMIN}\n`);
     for (const role of ['operate', 'produce']) await writeFile(join(directory, role), ADMIN);
     const environment = { DLOG_API_TOKENS_DIR: directory };
-    const guarded = await Loggers.make(t, { consulUrls: consul().urls, count: 1, environment });
+    const guarded = await Loggers.make(t, { consulUrls: suite.consul().urls, count: 1, environment });
     guarded.all[0]!.start();
     await using admin = new Producer({ target: guarded.apis, token: ADMIN });
     await admin.send('ready');
@@ -159,6 +148,23 @@ describe('what the page says about its state', () => {
       await page.getByLabel('Token', { exact: true }).fill(text);
       await press(page, 'Use it');
     };
+    const searchAs = async (token: string) => {
+      await enter(token);
+      await page.locator('#log .row').first().waitFor();
+      await search(page, 'user:"Ann Lee"');
+      await has(page, '#log-state', ['Live']);
+    };
+    return { page, enter, searchAs, revoke: () => writeFile(join(directory, 'read'), ADMIN) };
+  }
+
+  async function assertKeepsNothing(page: Page): Promise<void> {
+    const kept = `${page.url()} ${await page.content()} ${await queryOf(page).inputValue()}`;
+    assert.doesNotMatch(kept, /payroll|Ann Lee|logger-0/);
+    assert.equal(await page.evaluate('sessionStorage.length + localStorage.length'), 0);
+  }
+
+  it('refuses a wrong token, and keeps the link for the right one', async (t) => {
+    const { page, enter } = await openGuarded(t);
     for (const wrong of ['”', '\u200b', ' ', 'é']) {
       await enter(`ab${wrong}${READER}`);
       await has(page, '#token-reason', [
@@ -166,22 +172,36 @@ describe('what the page says about its state', () => {
       ]);
     }
     assert.equal(await page.evaluate('sessionStorage.length'), 0);
-    await enter(` ${READER} `);
-    await page.locator('#log .row').first().waitFor();
-    await search(page, 'user:"Ann Lee"');
-    await has(page, '#log-state', ['Live']);
+    await Promise.all([page.waitForEvent('load'), enter('mistyped'.padEnd(32, 'x'))]);
+    await has(page, '#token-reason', ['The API rejects this token.']);
+    await has(page, '#notice', ['The API rejects this token: press Token.']);
+    await Promise.all([page.waitForEvent('load'), enter(` ${READER} `)]);
+    await has(page, '#log .message', ['paid', 'paid']);
+  });
 
-    await writeFile(join(directory, 'read'), ADMIN);
-    await page.getByText(/The API rejects this token: press Token\. The values below are from/).waitFor();
-    await has(page, '#role', ['⚠ no access']);
-    assert.match(await page.title(), /: no access/);
-    await page.locator('#log-state', { hasText: /token.*; trying again/ }).waitFor();
-
+  it('keeps nothing after signing out', async (t) => {
+    const { page, searchAs } = await openGuarded(t);
+    await searchAs(READER);
+    await page.locator('#token-open').click();
     await Promise.all([page.waitForEvent('load'), press(page, 'Forget it')]);
     await has(page, '#token-reason', ['The API needs a token.']);
-    const kept = `${page.url()} ${await page.content()} ${await queryOf(page).inputValue()}`;
-    assert.doesNotMatch(kept, /payroll|Ann Lee|logger-0/);
-    assert.equal(await page.evaluate('sessionStorage.length + localStorage.length'), 0);
+    await assertKeepsNothing(page);
+  });
+
+  it('signs out when the token is removed, but not when another logger rejects it', async (t) => {
+    const { page, searchAs, revoke } = await openGuarded(t);
+    await searchAs(READER);
+    await page.route('**/api/v1/groups?*', (route) => route.fulfill({ status: 401, json: {} }), { times: 1 });
+    await page.locator('#token[open]').waitFor();
+    for (let round = 0; round < 2; round += 1) await page.waitForResponse('**/api/v1/status');
+    assert.equal(await page.locator('#log .row').count(), 1);
+
+    await revoke();
+    await page.getByText('The API no longer accepts your token, so you were signed out.').waitFor();
+    await has(page, '#notice', ['The API needs a token: press Token.']);
+    await assertKeepsNothing(page);
+    await page.reload();
+    await has(page, '#token-reason', ['The API needs a token.']);
   });
 
   it('reports a transfer that does not complete, and none that does', async (t) => {
