@@ -152,6 +152,8 @@ export function loggerOf(given, options = {}) {
         [Symbol.dispose]: () => engine.close(id),
       };
     },
+    /** As of the last search. */
+    hasDoubts: false,
     async search(request) {
       using run = await SearchRun.begin(logger, logger.scope, {
         isBackward: true,
@@ -163,6 +165,7 @@ export function loggerOf(given, options = {}) {
       const hits = [];
       while (!run.isDone) for await (const hit of run.slice(NEVER)) hits.push(hit);
       const { progress, cursor, follow, isComplete } = run;
+      logger.hasDoubts = run.hasDoubts;
       const coverage = run.coverage({ gap: 'none', hasTimedOut: false });
       const aggregation = await run.aggregation();
       for await (const hit of run.aggregatedHits()) hits.push(hit);

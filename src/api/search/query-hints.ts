@@ -7,21 +7,20 @@ import type { ParsedSearch } from './request.ts';
 import { type Searcher, SearchRun } from './run.ts';
 import type { Scope } from './scope.ts';
 
-/** A word, and the operator that makes it the name of a field. */
-const WORDS = /([\p{L}\p{N}_@][^\s:=<>!()]*)(\s*(?:[:=<>]|!=))?/gu;
 const KNOWN_NAMES: readonly string[] = ['level', 'message', '_pattern', ...SOURCE_NAMES];
-/** A negation, an alternative or a range. Without one, a match proves that each field of the query exists and was compared. */
-const LEAVES_DOUBT = /\b(?:or|not)\b|\|\||(?<![^\s(:+])-|[!<>[{]/i;
 
-const namesOtherField = (query = ''): boolean =>
-  [...query.matchAll(WORDS)].some(([, name = '', operator]) => operator && !KNOWN_NAMES.includes(name));
+/** What a search has found. */
+interface Outcome {
+  readonly isEmpty: boolean;
+  /** See `Slice`. */
+  readonly hasDoubts: boolean;
+  /** That of an aggregation. */
+  readonly answer?: Aggregation;
+}
 
 /** Only the search thread parses queries, so this errs towards true. */
-function needsHintsBesideMatches(query: string): boolean {
-  if (namesException(query) || /level ?[:=] ?(?:"?error|\()/i.test(query)) return true;
-  const bare = query.replace(/"(?:[^"\\]|\\.)*"/gs, '""');
-  return LEAVES_DOUBT.test(bare) && namesOtherField(bare);
-}
+const mayMissRelatedLines = (query: string): boolean =>
+  namesException(query) || /level ?[:=] ?(?:"?error|\()/i.test(query);
 
 /** What a result with matches leaves to be checked. A field of which it has a value needs no search. */
 function doubtsOf(output: Output, answer: Aggregation): Pick<OutputOf<'hints'>, 'unseen' | 'share'> {
@@ -41,19 +40,21 @@ function doubtsOf(output: Output, answer: Aggregation): Pick<OutputOf<'hints'>, 
   return { unseen, share: output.share === undefined ? undefined : { query: output.share, isUnseen } };
 }
 
-/** `answer` is that of an aggregation. Hints are an aid: if `signal` aborts or their search fails, there are fewer or none. */
+/** Hints are an aid: if `signal` aborts or their search fails, there are fewer or none. */
 export async function hintsOf(
   searches: Searcher,
   scope: Scope,
   parsed: ParsedSearch,
-  isEmpty: boolean,
+  { isEmpty, hasDoubts, answer }: Outcome,
   signal: AbortSignal,
-  answer?: Aggregation,
 ): Promise<{ readonly hints?: readonly SearchHint[] }> {
   const doubts = isEmpty || answer === undefined ? {} : doubtsOf(parsed.output, answer);
-  const hasDoubts =
-    doubts.unseen?.some((name) => !KNOWN_NAMES.includes(name)) || namesOtherField(doubts.share?.query);
-  if (!hasDoubts && !(isEmpty ? parsed.query !== '' : needsHintsBesideMatches(parsed.query))) return {};
+  const isNeeded = isEmpty
+    ? parsed.query !== ''
+    : hasDoubts ||
+      doubts.unseen?.some((name) => !KNOWN_NAMES.includes(name)) ||
+      mayMissRelatedLines(parsed.query);
+  if (!isNeeded) return {};
   // After a cursor, earlier pages may have had matches.
   if (parsed.positions !== null || parsed.timeoutMs === 0 || signal.aborted) return {};
   try {

@@ -122,9 +122,8 @@ async function aggregation(
           context.searches,
           scope,
           wanted,
-          isEmpty,
+          { isEmpty, hasDoubts: run.hasDoubts, answer },
           within(DEADLINES.hints.abortMs, inTime),
-          answer,
         );
   const isCompared = 'compared' in wanted.output && wanted.output.compared !== null;
   const deletions =
@@ -261,7 +260,8 @@ async function sendRows(
     failure = failureOf(error, context);
   }
   const inHintsTime = within(DEADLINES.hints.abortMs, left);
-  const found = failure ? {} : await hintsOf(context.searches, scope, wanted, !run.hasHits, inHintsTime);
+  const outcome = { isEmpty: !run.hasHits, hasDoubts: run.hasDoubts };
+  const found = failure ? {} : await hintsOf(context.searches, scope, wanted, outcome, inHintsTime);
   const gap = wanted.positions === null ? 'first' : 'repeated';
   const coverage = run.coverage({ gap: scope.gap === null ? 'none' : gap, hasTimedOut: isLate });
   const deleted = failure ? [] : await deletedRowHints(run, scope, wanted, context, left);

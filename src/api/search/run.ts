@@ -59,11 +59,12 @@ export class SearchRun implements Disposable {
   /** Those of the last result of `aggregation`. */
   #resultHints: readonly SearchHint[] = [];
   readonly #startMs = performance.now();
-  /** See `Slice` for these four. */
+  /** See `Slice` for these five. */
   reachedLogMs: number | undefined;
   isIndexBehind = false;
   mayHaveSkipped = false;
   hasReadRecent = false;
+  hasDoubts = false;
   /** The `members` of the last hit that was taken. */
   lastMembers: string | undefined;
   /** See `aggregatedHits`. */
@@ -272,6 +273,7 @@ export class SearchRun implements Disposable {
     this.isIndexBehind ||= slice.isIndexBehind === true;
     this.mayHaveSkipped ||= slice.mayHaveSkipped === true;
     this.hasReadRecent = slice.hasReadRecent === true;
+    this.hasDoubts = slice.hasDoubts === true;
     for (const hint of slice.groupHints ?? []) this.#groupHints.set(hint.detail, hint);
     this.#readBytes = this.#formerReadBytes + slice.readBytes;
     const wantsMore = 'limit' in output && this.#hits < output.limit && !isLate;

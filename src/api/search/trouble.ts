@@ -55,7 +55,13 @@ async function search(
   using run = await SearchRun.begin(searches, scope, wanted);
   await run.advance(inTime);
   const answer = { ...(await run.aggregation()), ...run.progress } as SearchTrouble;
-  const found = await hintsOf(searches, scope, wanted, answer.matches === 0, inTime);
+  const found = await hintsOf(
+    searches,
+    scope,
+    wanted,
+    { isEmpty: answer.matches === 0, hasDoubts: run.hasDoubts },
+    inTime,
+  );
   const deletions = await deletionsOf(searches, scope, wanted, inTime);
   const { sinceMs } = wanted.output.period;
   const hints = [

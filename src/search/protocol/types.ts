@@ -241,6 +241,8 @@ export interface Slice {
   readonly hasReadRecent?: boolean;
   /** About the query's named groups that have given no fields. */
   readonly groupHints?: readonly SearchHint[];
+  /** A field of the queries may be unknown, or a range may have left out values. See hints/doubts.ts. */
+  readonly hasDoubts?: boolean;
   readonly readBytes: number;
   /** True if nothing is left, or the limit is reached. */
   readonly isDone: boolean;

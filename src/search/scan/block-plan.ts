@@ -4,6 +4,7 @@ import assert from 'node:assert';
 import type { Block, OpenBlock } from '../blocks/block.ts';
 import type { Span } from '../blocks/spans.ts';
 import { has } from '../blocks/vectors.ts';
+import type { Entry } from '../fields/entry.ts';
 import { both, copyOfMask, forRows, type MatchMask, NO, spread, UNSURE, YES } from '../filter/match-mask.ts';
 import { allowanceOf } from '../filter/pace.ts';
 import type { Query } from '../filter/query.ts';
@@ -30,6 +31,13 @@ export interface WalkQuery extends Query {
   readonly syntax?: Syntax | undefined;
 }
 
+/** Sees the blocks and records that a search tests, whether they match or not. It sees none that the reader may not. */
+export interface Witness {
+  /** Throws DamagedBlock. */
+  seeBlock(block: OpenBlock): void;
+  seeEntry(entry: Entry): void;
+}
+
 /** One search in one partition. */
 export interface Searched {
   /** The period may narrow during a search. */
@@ -38,6 +46,7 @@ export interface Searched {
   readonly range: Range;
   /** What the caller's recent searches have found. */
   readonly verdictsOf?: (query: Query) => Verdicts | undefined;
+  readonly witness?: Witness;
   /** Only for the list of trouble. */
   readonly seesPodStates?: boolean;
 }
@@ -86,6 +95,7 @@ export function planBlock(
 ): BlockPlan | null {
   const { query, request, range } = searched;
   const { from, rows, records } = block.head;
+  if (!predatesReader(block.head, range)) searched.witness?.seeBlock(block);
   const verdicts = searched.verdictsOf?.(query);
   const known = verdicts?.on(block.head);
   if (known === NO || isSettledBySummary(block, searched, left, sink)) return null;

@@ -334,6 +334,7 @@ export class Walk {
       const isTested = isInPeriod && (seesPodStates || !isPodState(entry, records, recordIndex));
       const isMatch = isTested && query.matches(entry);
       if (isTested) known.settle(offset, isMatch ? YES : NO);
+      if (isTested) this.#parts.witness?.seeEntry(entry);
       // At once, since a scan that is postponed begins again with the first record that is left.
       this.#left.pass(offset, offset + 1);
       if ((isMatch && !sink.take(entry, records, recordIndex, range)) || performance.now() > endMs)

@@ -23,6 +23,7 @@ import { SearchedIndex } from '../blocks/searched-index.ts';
 import { type QueryWithGroups, queryWithGroupsOf } from '../filter/named-groups.ts';
 import type { Query } from '../filter/query.ts';
 import { hintsCollector } from '../hints/collector.ts';
+import { Doubts } from '../hints/doubts.ts';
 import { Archiver } from '../indexer/archiver.ts';
 import { blockPartOf } from '../indexer/copier.ts';
 import { Indexer } from '../indexer/indexer.ts';
@@ -68,6 +69,7 @@ interface Search {
   readonly collector: Collector;
   readonly readers: readonly PartitionReader[];
   readonly query: QueryWithGroups;
+  readonly doubts: Doubts;
   readonly isBehind: boolean;
   readonly output: SearchRequest['output'];
 }
@@ -161,6 +163,7 @@ export class Engine implements EngineCalls {
     const share = Share.of(request);
     const query = named(share?.testedWith(own) ?? own, `search ${request.query}`);
     const verdictsOf = remembered((one: Query) => this.#verdicts.of(request.caller ?? '', one));
+    const doubts = new Doubts(request);
     const partitions: WalkParts[] = [];
     if (request.ranges.some(({ low, partition }) => low < partition.localFirst))
       await this.#archive?.listed();
@@ -172,7 +175,7 @@ export class Engine implements EngineCalls {
       const { partition } = range;
       const local = await this.#indexes.forSearch(partition, reader);
       const index = this.#searchedIndexOf(partition, local);
-      partitions.push({ request, query, range, reader, index, verdictsOf });
+      partitions.push({ request, query, range, reader, index, verdictsOf, witness: doubts });
     }
     const readers = partitions.map(({ reader }) => reader);
     const isBehind = await isIndexBehind(request, partitions, this.#unindexedRows);
@@ -180,7 +183,7 @@ export class Engine implements EngineCalls {
     const walked = isBehind ? partitions.map((parts) => ({ ...parts, hurryAtMs })) : partitions;
     const collector = await this.#collectorOf(request, walked, share, () => this.#aggregationBytes(id));
     const job = this.#scheduler.open(applicantOf(request));
-    this.#searches.set(id, { job, collector, readers, query, isBehind, output: request.output });
+    this.#searches.set(id, { job, collector, readers, query, doubts, isBehind, output: request.output });
   }
 
   #searchedIndexOf(partition: PartitionState, local: PartitionIndex): SearchedIndex {
@@ -285,7 +288,7 @@ export class Engine implements EngineCalls {
   }
 
   async next(id: number, isLate = false, isInTheWay = false): Promise<Slice> {
-    const { job, collector, readers, query, isBehind, output } = this.#search(id);
+    const { job, collector, readers, query, doubts, isBehind, output } = this.#search(id);
     if (isInTheWay && job.isLong && !isLate)
       throw new LoggerError(
         'too-many-requests',
@@ -302,6 +305,7 @@ export class Engine implements EngineCalls {
       ...slice,
       isIndexBehind: isBehind,
       groupHints: query.hints(),
+      hasDoubts: doubts.remain,
       readBytes: readers.reduce((sum, reader) => sum + reader.readBytes, 0),
     };
   }
