@@ -23,6 +23,7 @@ export const BREAKS: readonly Break[] = [
   { note: '`collector.image`', lost: { chartParts: /^values\.collector\.image\./ } },
   { note: 'OpenTelemetry Collector', lost: { packageParts: /^npm run test:opentelemetry$/ } },
   { note: 'A search or Loki query without a topic', lost: {} },
+  { note: 'has no `share`, instead of 0', lost: {} },
   { note: 'restores the newest backup', lost: { variables: /DLOG_AUTO_RESTORE is "false"/ } },
 ];
 

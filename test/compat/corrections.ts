@@ -1,6 +1,7 @@
 // The wrong results of the last release that today's code corrects. No other answer may differ. The list is emptied at each release.
 import type { Answer } from './answers.ts';
 import type { Input } from './generated.ts';
+import { LONG_VALUES } from './long-values.ts';
 import { SCOPE_CORRECTIONS } from './scope-corrections.ts';
 
 export interface Correction {
@@ -34,5 +35,6 @@ export const CORRECTIONS: readonly Correction[] = [
       'args' in input && input.args[0] === 'fields' && rows.some((row) => /^user .* %d \(/.test(String(row))),
     keepsTheRest: (_input, before, now) => otherFieldsIn(before) === otherFieldsIn(now),
   },
+  LONG_VALUES,
   ...SCOPE_CORRECTIONS,
 ];

@@ -1,6 +1,6 @@
 // What there is to ask about: the names of labels, the streams, and the fields of the newest lines.
 import { labelNameOf } from '../../contract/loki.ts';
-import { copyOf, shortened } from '../aggregate/aggregator.ts';
+import { copyOf, labelOf as valueLabelOf } from '../aggregate/aggregator.ts';
 import type { OpenBlock } from '../blocks/block.ts';
 import { MISSING } from '../blocks/layout.ts';
 import { withoutColours } from '../fields/colours.ts';
@@ -156,7 +156,7 @@ class Sample implements Collector {
     }
     if (parser !== null) field.parsers.add(parser);
     if (path !== undefined) field.jsonPath ??= structuredClone(path);
-    const value = shortened(whole);
+    const value = valueLabelOf(whole);
     if (!field.values.has(value)) this.sizeBytes += bytesOf(value);
     field.values.add(copyOf(value));
   }

@@ -38,7 +38,8 @@ async function ask(logger, query, output = rows(10), period = ALWAYS) {
     return logger.open(request);
   };
   const isEmpty = (answer.matches ?? answer.hits.length) === 0;
-  const found = await hintsOf({ times: logger.times, open }, logger.scope, parsed, isEmpty, NEVER, answer);
+  const outcome = { isEmpty, hasDoubts: logger.hasDoubts, answer };
+  const found = await hintsOf({ times: logger.times, open }, logger.scope, parsed, outcome, NEVER);
   const hints = [...(answer.hints ?? []), ...(found.hints ?? [])];
   return { ...answer, searches, hints, details: hints.map(({ detail }) => detail) };
 }
@@ -102,6 +103,11 @@ for (const isIndexed of [false, true])
       for (const [query, output] of [
         ['status:200 done'],
         ['service:web OR -pod:a'],
+        ['-status:200'],
+        ['status:503 OR trace_id:a', COUNTS],
+        ['status:>=500', COUNTS],
+        ['done AND NOT (event:="audit" AND action:* AND outcome:*)', COUNTS],
+        ['', stats({ by: ['service'], share: 'status:>=500' })],
         ['', stats({ by: ['status', 'cluster'], distinct: 'trace_id', share: 'level:error' })],
       ])
         assert.equal((await ask(logger, query, output)).searches, 0, query);
@@ -166,6 +172,14 @@ for (const isIndexed of [false, true])
         labels,
       );
       assert.deepEqual((await answerOf({ ...COUNTS, by: { field: 'sql', limit: 5 } })).series, labels);
+      const { fields } = await answerOf({ kind: 'fields', limit: 20, values: 5, sample: 100 });
+      assert.deepEqual(fields.find(({ name }) => name === 'sql').values, values);
+      const log = { kind: 'log', matchers: [], stages: [] };
+      const logqlRequest = { kind: 'fields', log, lines: 100, valuesOf: 'sql' };
+      assert.deepEqual(
+        (await logger.search({ query: '', output: { kind: 'logql', logqlRequest } })).values,
+        labels.toSorted(),
+      );
       assert.equal((await answerOf(stats({ distinct: 'sql' }))).groups[0].distinct, 2);
     });
   });
