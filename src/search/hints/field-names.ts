@@ -21,13 +21,12 @@ export class FieldNames {
     for (const name of ['level', 'service'] as const) if (entry[name] !== null) this.#add(name);
   }
 
-  /** False if only its records tell. Throws DamagedBlock. */
+  /** False if its records may have more. Throws DamagedBlock. */
   addBlock(block: OpenBlock): boolean {
-    if (isOutdated(block.head)) return false;
     for (const { layout } of block.columns)
       if (isField(layout) || ['level', 'service'].includes(layout.name)) this.#add(layout.name);
     for (const { layout } of block.sourceColumns) this.#add(layout.name);
     for (const { layout } of block.embeddedColumns) if (layout.name !== ADDED_REST) this.#add(layout.name);
-    return true;
+    return !isOutdated(block.head);
   }
 }

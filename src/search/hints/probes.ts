@@ -1,7 +1,7 @@
 // The small searches that test a suspicion. They are bounded, and never read from a bucket.
 import { copyOf, newestFirst } from '../aggregate/aggregator.ts';
 import type { OpenBlock } from '../blocks/block.ts';
-import { type Entry, readerOf } from '../fields/entry.ts';
+import { type Entry, namesFor, readerOf } from '../fields/entry.ts';
 import { NO } from '../filter/match-mask.ts';
 import { compileAll } from '../filter/query.ts';
 import type { Period } from '../protocol/types.ts';
@@ -91,6 +91,20 @@ export class Probes {
       limits,
     });
     return isFound ? 'some' : isComplete ? 'none' : 'none so far';
+  }
+
+  /** Outdated blocks leave a field to their records, of which only few are read. Their columns still show that it exists. */
+  async *findField(field: string): Steps<Found> {
+    const found = yield* this.find(presenceOf(field));
+    if (found !== 'none so far') return found;
+    const names = new FieldNames();
+    const takeRows = (block: OpenBlock, mask: Uint8Array): void => {
+      names.addBlock(block);
+      mask.fill(NO);
+    };
+    const isNamed = (): boolean => namesFor(field).some((name) => names.all.has(name));
+    yield* this.walk(parseQuery(''), { take: () => true, takeRows }, isNamed, BUDGETS.proof);
+    return isNamed() ? 'some' : found;
   }
 
   async *newestValueOf(field: string): Steps<string | undefined> {

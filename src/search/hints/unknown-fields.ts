@@ -4,7 +4,6 @@ import { type FieldTerm, type Mention, mentionsOf, writtenSyntaxOf } from '../ag
 import { CAUSE_FIELD } from '../filter/causes.ts';
 import { PATTERN_FIELD } from '../filter/patterns.ts';
 import { nearestOf } from '../query/nearest.ts';
-import { presenceOf } from '../query/syntax.ts';
 import { type Diagnosis, escaped } from './diagnosis.ts';
 import type { Found, Steps } from './probes.ts';
 
@@ -55,7 +54,7 @@ export class FieldCheck {
 
   findField(field: string): Steps<Found> {
     this.checked.add(field);
-    return this.#diagnosis.probes.find(presenceOf(field));
+    return this.#diagnosis.probes.findField(field);
   }
 
   /** `text` is the query that has the term. With `isUnseen`, the result itself lacks the field. */

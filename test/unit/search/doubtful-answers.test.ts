@@ -1,7 +1,9 @@
 // An answer with matches says which fields are unknown and which values it has left out, and keeps long values apart.
 import assert from 'node:assert/strict';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { after, before, describe, it } from 'node:test';
 import { hintsOf } from '../../../src/api/search/query-hints.ts';
+import { PARSER_REVISION, stampOf } from '../../../src/search/blocks/revision.ts';
 import { ALWAYS, loggerOf, NEVER, rows } from '../../support/search-engine.ts';
 import { ModelTopic } from '../../support/search-model.ts';
 
@@ -21,11 +23,11 @@ const LINES = [
   { service: 'db', sql: sqlOf('users'), msg: 'query' },
 ];
 
-function loggerWith(lines) {
+function loggerWith(lines, options = {}) {
   const topic = new ModelTopic(1);
   for (const line of lines)
     topic.append([{ partition: 0, laterMs: 1, codec: 'none', records: [{ value: JSON.stringify(line) }] }]);
-  return loggerOf(topic);
+  return loggerOf(topic, options);
 }
 
 /** As the routes do it. `searches` counts those for the hints. */
@@ -194,4 +196,21 @@ it('in a long log, an old field is not called unknown, and a count is a lower bo
     'None of the newest records has the field rare.',
   ]);
   assert.match((await ask(logger, 'took:>1000')).details[0], /^At least \d+ values of took /);
+});
+
+it('an old field of an outdated block is not called unknown, but a misspelled one is', async () => {
+  const pad = 'x'.repeat(5000);
+  const recent = Array.from({ length: 300 }, () => ({ host: 'a', pad }));
+  using logger = loggerWith([{ hosts: 1 }, ...recent], { sizes: { blockBytes: 100_000, tailBytes: 1 } });
+  await logger.index();
+  for (const file of logger.files()) {
+    const bytes = readFileSync(file);
+    const stampAt = bytes.indexOf(stampOf(PARSER_REVISION));
+    if (stampAt >= 0) writeFileSync(file, bytes.fill(0, stampAt, stampAt + 8));
+  }
+  logger.restart();
+  assert.deepEqual((await ask(logger, '-hosts:2')).details, []);
+  assert.deepEqual((await ask(logger, '-hots:2')).details, [
+    'None of the newest records has the field hots. Did you mean host?',
+  ]);
 });
