@@ -23,6 +23,8 @@ const STATS_MS = 2000;
 const TOPICS_MS = 2000;
 const GROUPS_MS = 2000;
 const HISTORY_MS = 15_000;
+/** One rejection may come from a failed token review, or from a logger behind the same address that does not know a new token yet. */
+const REJECTIONS_MAX = 5;
 
 /** @type {Stats['samples']} */
 let samples = [];
@@ -33,6 +35,8 @@ let changedLately = false;
 let historyAtMs = Number.NEGATIVE_INFINITY;
 /** @type {number | null} */
 let lastAnswerMs = null;
+/** Of the token, since the last answer. */
+let rejections = 0;
 
 makeViews();
 makeCharts();
@@ -62,13 +66,16 @@ async function askStatus() {
     status = /** @type {Status} */ (await getJson('api/v1/status'));
   } catch (error) {
     // Only this logger's status decides, because a forwarded request may reach a logger that does not know a new token yet.
-    if (lastAnswerMs !== null && error instanceof Refused && error.status === 401)
-      signOut(token() === null ? '' : 'The API no longer accepts your token, so you were signed out.');
+    // Without a token, the session of a proxy has ended, and the link must survive the next login.
+    if (token() !== null && error instanceof Refused && error.code === 'unauthorized') rejections += 1;
+    if (lastAnswerMs !== null && rejections >= REJECTIONS_MAX)
+      signOut('The API no longer accepts your token, so you were signed out.');
     notice(away(error), 'bad');
     markOld(error);
     return;
   }
   lastAnswerMs = Date.now();
+  rejections = 0;
   document.body.classList.remove('old');
   showStatus(status);
   transferSees(status);

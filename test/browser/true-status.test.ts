@@ -188,6 +188,30 @@ describe('what the page says about its state', () => {
     await assertKeepsNothing(page);
   });
 
+  /** Gives the next requests for the status a 401, and waits until the page has its status again. */
+  async function rejectStatus(page: Page, times: number, json: object): Promise<void> {
+    await page.route('**/api/v1/status', (route) => route.fulfill({ status: 401, json }), { times });
+    await page.locator('body.old').waitFor({ state: 'attached' });
+    await page.locator('body:not(.old)').waitFor({ state: 'attached' });
+  }
+
+  it('keeps the token and the link if rejections of the token do not last', async (t) => {
+    const { page, searchAs } = await openGuarded(t);
+    await searchAs(READER);
+    for (let round = 0; round < 2; round += 1) await rejectStatus(page, 3, { code: 'unauthorized' });
+    assert.equal(await queryOf(page).inputValue(), 'user:"Ann Lee"');
+    assert.equal(await page.evaluate('sessionStorage.length'), 1);
+  });
+
+  it('keeps the link if the session of a proxy ends', async (t) => {
+    const { page } = await openGuarded(t);
+    await page.setExtraHTTPHeaders({ authorization: `Bearer ${READER}` });
+    await page.reload();
+    await page.locator('#log .row').first().waitFor();
+    await rejectStatus(page, 6, { code: 'unauthorized' });
+    assert.match(page.url(), /payroll/);
+  });
+
   it('signs out when the token is removed, but not when another logger rejects it', async (t) => {
     const { page, searchAs, revoke } = await openGuarded(t);
     await searchAs(READER);
