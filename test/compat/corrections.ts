@@ -1,7 +1,8 @@
 // The wrong results of the last release that today's code corrects. No other answer may differ. The list is emptied at each release.
 import type { Answer } from './answers.ts';
-import type { Input } from './generated.ts';
-import { LONG_VALUES } from './long-values.ts';
+import { type Input, PERIODS } from './generated.ts';
+import { isKept } from './kept.ts';
+import { fieldsIn, LONG_VALUES } from './long-values.ts';
 import { SCOPE_CORRECTIONS } from './scope-corrections.ts';
 
 export interface Correction {
@@ -24,16 +25,38 @@ const otherFieldsIn = ({ rows }: Answer): string =>
     .join('\n')
     .replace(/ +/g, ' ');
 
+/** The same for `dlog fields --json`. */
+const otherJsonFieldsIn = (answer: Answer) => ({
+  outcome: answer.outcome,
+  matches: answer.rows[0]?.matches,
+  fields: fieldsIn(answer).filter((field) => !/^(?:items|total|user)$/.test(field?.name)),
+});
+
+const QUOTED_PAIRS = {
+  note: 'The frames of a stack trace give no pairs',
+  reason: 'A traceback quotes `user=%d items=%d` from source code, and no request had these values.',
+};
+
 export const CORRECTIONS: readonly Correction[] = [
   {
-    note: 'The frames of a stack trace give no pairs',
-    reason: 'A traceback quotes `user=%d items=%d` from source code, and no request had these values.',
+    ...QUOTED_PAIRS,
     example: {
       args: ['fields', '--since', '2026-01-31T11:48:20Z', '--until', '2026-01-31T12:00:00Z', 'level:>=warn'],
     },
     isWrong: (input, { rows }) =>
       'args' in input && input.args[0] === 'fields' && rows.some((row) => /^user .* %d \(/.test(String(row))),
     keepsTheRest: (_input, before, now) => otherFieldsIn(before) === otherFieldsIn(now),
+  },
+  {
+    ...QUOTED_PAIRS,
+    example: { args: ['fields', '--json', ...PERIODS[0].split(' '), '--topic', 'pods*'] },
+    isWrong: (input, answer) =>
+      'args' in input &&
+      input.args[0] === 'fields' &&
+      fieldsIn(answer).some(
+        (field) => field?.name === 'user' && field.values.some(({ value }) => value === '%d'),
+      ),
+    keepsTheRest: (_input, before, now) => isKept(otherJsonFieldsIn(before), otherJsonFieldsIn(now)),
   },
   LONG_VALUES,
   ...SCOPE_CORRECTIONS,

@@ -7,7 +7,7 @@ import { isKept } from './kept.ts';
 const isCut = ({ value }): boolean => value.length === 256 && !/…[\da-z]+$/.test(value);
 
 /** Those of `dlog fields --json`. */
-const fieldsIn = ({ rows }: Answer) => rows.flatMap((row) => row?.fields ?? row);
+export const fieldsIn = ({ rows }: Answer) => rows.flatMap((row) => row?.fields ?? row);
 
 const namesWithCutValues = (answer: Answer): string[] =>
   fieldsIn(answer).flatMap((field) => (field?.values?.some(isCut) ? field.name : []));
