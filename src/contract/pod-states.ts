@@ -11,11 +11,14 @@ export const OWNERLESS_LABEL = 'dlog:ownerless';
 
 export const STUCK_STATES = ['unscheduled', 'waiting', 'restarting', 'unready'] as const;
 export type StuckState = (typeof STUCK_STATES)[number];
-/** The field `pod_state`. */
+/** The field `pod_state` of a pod's line. That of a workload's line is `down` or `up`. */
 export type PodState = StuckState | 'ready' | 'finished' | 'deleted';
 
 export const isStuck = (state: string | undefined): state is StuckState =>
   STUCK_STATES.includes(state as StuckState);
 
-/** The line of a stuck pod is repeated. It thus outlives any retention, and loses its force if no watcher is left to end it. */
+/** Much of what happens in a cluster heals by itself within this time, so no problem alerts for lasting less. */
+export const PATIENCE_MS = 5 * 60_000;
+
+/** The line of a stuck pod, and that of a workload that is down, is repeated. It thus outlives any retention, and loses its force if no watcher is left to end it. */
 export const STUCK_REPEAT_MS = 30 * 60_000;

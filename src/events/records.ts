@@ -1,4 +1,4 @@
-// Makes the record of an Event, a failed container, a pod's state or a loss.
+// Makes the record of an Event, a failed container, the state of a pod or a workload, or a loss.
 import type { CoreV1Event } from '@kubernetes/client-node';
 import { POD_STATE_LABEL } from '../contract/pod-states.ts';
 import { type Entry, encodeAttribute, encodeResource, piecesOf } from '../shipping/otlp.ts';
@@ -6,11 +6,12 @@ import { sourceOf, workloadOf } from '../shipping/pod-source.ts';
 import { noticeOf } from '../shipping/rejections.ts';
 import { type Settings, type TopicSettings, topicOf } from '../shipping/settings.ts';
 import type { notePod, reportOf } from './pods.ts';
+import type { Readiness } from './readiness.ts';
 import type { PodStates } from './states.ts';
 
 type EventReport = ReturnType<typeof reportOf>;
 type FailureReport = ReturnType<typeof notePod>[number];
-type StateReport = ReturnType<PodStates['takeDue']>[number];
+type StateReport = ReturnType<(PodStates | Readiness)['takeDue']>[number];
 type ObjectReport = EventReport | FailureReport | StateReport;
 /** A loss concerns all namespaces, so it names none. */
 export type Report = ObjectReport | { readonly loss: string };

@@ -9,6 +9,7 @@ export type Saved = {
   /** When the cluster was at the position `events`. */
   readonly eventsTime?: string;
   readonly states?: string;
+  readonly outages?: string;
   /** An `Ahead`, compressed. */
   readonly ahead?: string;
 };
@@ -19,7 +20,7 @@ interface Ahead {
   readonly stored: { readonly events: bigint[]; readonly pods: bigint[] };
 }
 
-/** A ConfigMap holds 1 MiB, of which the states take a quarter. */
+/** A ConfigMap holds 1 MiB, of which the states and the outages take the rest. */
 const AHEAD_CHARS_MAX = 700 * 1024;
 
 /** TypeScript lacks the types for the source text of JSON, which keeps all digits of a number. */

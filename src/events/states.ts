@@ -8,7 +8,7 @@ import { deletedAt, LASTING_MS, type Status, statusOf } from './status.ts';
 /** A ConfigMap holds 1 MiB. This is enough for about 800 pods. */
 const SAVED_CHARS_MAX = 256 * 1024;
 /** A watch that catches up shows states that are long over, each for a moment. */
-const SETTLING_MS = 3000;
+export const SETTLING_MS = 3000;
 /** A container that has restarted is a matter of the past after this long. */
 const RESTART_MS = 60_000;
 
@@ -69,6 +69,19 @@ const matters = ({ status, recorded, crashMs }: Tracked): boolean =>
 /** A pod can claim any uid as that of a static pod, so a uid counts only in its namespace. */
 const keyOf = (namespace: string | undefined, uid: string | undefined): string => `${namespace}/${uid}`;
 
+/** As many of the first items as fit, in JSON. */
+export function savedListOf(items: readonly object[], charsMax: number): string {
+  const texts: string[] = [];
+  let chars = 0;
+  for (const item of items) {
+    const text = JSON.stringify(item);
+    chars += text.length + 1;
+    if (chars > charsMax) break;
+    texts.push(text);
+  }
+  return `[${texts.join(',')}]`;
+}
+
 export class PodStates {
   /** By uid, since a StatefulSet gives a new pod the name of a deleted one. It has no healthy pod. */
   readonly #pods = new Map<string, Tracked>();
@@ -83,15 +96,12 @@ export class PodStates {
     const rankOf = ({ recorded }: Saved): number => (isStuck(recorded?.state) ? 0 : 1);
     const all = [...this.#pods.values()].filter(({ recorded }) => recorded !== undefined);
     all.sort((one, other) => rankOf(one) - rankOf(other) || (other.crashMs ?? 0) - (one.crashMs ?? 0));
-    const texts: string[] = [];
-    let chars = 0;
-    for (const { namespace, pod, recorded, crashMs } of all) {
-      const text = JSON.stringify({ namespace, pod: { ...pod, labels: undefined }, recorded, crashMs });
-      chars += text.length + 1;
-      if (chars > SAVED_CHARS_MAX) break;
-      texts.push(text);
-    }
-    return `[${texts.join(',')}]`;
+    return savedListOf(
+      all.map(({ namespace, pod, recorded, crashMs }) => {
+        return { namespace, pod: { ...pod, labels: undefined }, recorded, crashMs };
+      }),
+      SAVED_CHARS_MAX,
+    );
   }
 
   #keep(tracked: Tracked): void {

@@ -53,10 +53,26 @@ function statusOfContainer({ spec }: V1Pod, container: V1ContainerStatus, sinceM
   return { state: 'unready', message, sinceMs, dueMs };
 }
 
+/** These controllers replace a pod as soon as it is marked for deletion. Others, as a StatefulSet does, wait until it is gone. */
+const REPLACING_KINDS: readonly unknown[] = ['ReplicaSet', 'ReplicationController', 'Job'];
+
+/** For a pod that is marked for deletion. On a dead node it stays so until a person acts. */
+function statusOfMarked({ metadata = {}, spec, status }: V1Pod, nowMs: number): Status {
+  const controller = metadata.ownerReferences?.find((one) => one.controller);
+  if (controller === undefined || REPLACING_KINDS.includes(controller.kind)) return deletedAt(nowMs);
+  // The timestamp is the end of the grace period.
+  const overdueMs = msOf(metadata.deletionTimestamp);
+  const markedMs = overdueMs - 1000 * (metadata.deletionGracePeriodSeconds ?? 0);
+  const ready = status?.conditions?.find(({ type }) => type === 'Ready');
+  const unreadyMs = ready?.status === 'False' ? msOf(ready.lastTransitionTime) : overdueMs;
+  const message = `The pod is marked for deletion, but node ${spec?.nodeName} has not removed it`;
+  return lasting('unready', message, unreadyMs < markedMs - LASTING_MS ? unreadyMs : overdueMs);
+}
+
 /** Null if the pod is neither ready nor expected to be. */
 export function statusOf(pod: V1Pod, nowMs: number): Status | null {
   const { metadata, spec, status } = pod;
-  if (metadata?.deletionTimestamp) return deletedAt(nowMs);
+  if (metadata?.deletionTimestamp) return statusOfMarked(pod, nowMs);
   if (status?.phase === 'Succeeded' || status?.phase === 'Failed')
     return lasting('finished', 'The pod has finished', nowMs, 0);
   const scheduled = status?.conditions?.find(({ type }) => type === 'PodScheduled');

@@ -6,6 +6,7 @@ import { type Gap, isLoss } from './gap.ts';
 import type { Outbox, Parcel } from './outbox.ts';
 import { knownPods, notePod, reportOf } from './pods.ts';
 import { Progress } from './progress.ts';
+import { Readiness } from './readiness.ts';
 import { lastMsOf, type Report } from './records.ts';
 import { packed, type Saved, unpacked } from './saved.ts';
 import { PodStates } from './states.ts';
@@ -48,6 +49,7 @@ export class Watcher {
   readonly #hooks: WatcherHooks;
   readonly #known = knownPods();
   readonly #states = new PodStates();
+  readonly #readiness = new Readiness();
   /** A restore of etcd replaces these, because the cluster then uses its versions again. */
   #events: Progress;
   #pods: Progress;
@@ -60,7 +62,7 @@ export class Watcher {
   /** Set while the watch of pods is interrupted. */
   #podsResumed: PromiseWithResolvers<void> | null = null;
   /** The states as they were when all their lines were last stored. */
-  #savedStates: string;
+  #savedStates: Pick<Saved, 'states' | 'outages'>;
   #unsentStates = 0;
   #isStopping = false;
 
@@ -74,25 +76,31 @@ export class Watcher {
       }
     };
     attempt(() => this.#states.restore(saved.states ?? '[]'));
+    attempt(() => this.#readiness.restore(saved.outages ?? '[]'));
     const ahead = attempt(() => unpacked(saved));
     const timeMs = Date.parse(saved.eventsTime ?? '') || undefined;
-    this.#savedStates = this.#states.saved;
+    this.#savedStates = this.#presentStates;
     this.#events = new Progress({ position: saved.events ?? '', timeMs }, ahead?.stored.events);
     this.#pods = new Progress({ position: saved.pods ?? '' }, ahead?.stored.pods);
     this.#outbox = outbox;
     this.#hooks = hooks;
   }
 
+  get #presentStates(): Pick<Saved, 'states' | 'outages'> {
+    const outages = this.#readiness.saved;
+    return { states: this.#states.saved, ...(outages !== '[]' && { outages }) };
+  }
+
   saved(): Saved {
     const [{ position: events, timeMs }, { position: pods }] = [this.#events.place, this.#pods.place];
-    if (this.#unsentStates === 0) this.#savedStates = this.#states.saved;
+    if (this.#unsentStates === 0) this.#savedStates = this.#presentStates;
     const stored = { events: this.#events.storedSteps(), pods: this.#pods.storedSteps() };
     const isAhead = stored.events.length + stored.pods.length > 0;
     return {
       events,
       pods,
       ...(timeMs !== undefined && { eventsTime: new Date(timeMs).toISOString() }),
-      states: this.#savedStates,
+      ...this.#savedStates,
       ...(isAhead && { ahead: packed({ positions: [events, pods], stored }) }),
     };
   }
@@ -106,10 +114,12 @@ export class Watcher {
       const parcels = changes.flatMap((change) => {
         const failures = notePod(this.#known, change);
         this.#states.notePod(change, Date.now(), failures.length > 0, list);
+        this.#readiness.notePod(change, Date.now(), list);
         return parcelOf(this.#pods, change.object, failures);
       });
       this.#pods.advance(position);
-      if (position && list !== undefined) this.#states.endList(list, Date.now());
+      if (position && list !== undefined)
+        for (const tracker of [this.#states, this.#readiness]) tracker.endList(list, Date.now());
       await this.#outbox.add(parcels);
       if (!position) continue;
       this.isCurrent = true;
@@ -137,7 +147,7 @@ export class Watcher {
 
   async sendStates(): Promise<void> {
     if (!this.isCurrent || this.#isStopping) return;
-    const due = this.#states.takeDue(Date.now());
+    const due = [...this.#states.takeDue(Date.now()), ...this.#readiness.takeDue(Date.now())];
     this.#unsentStates += due.length;
     const onSettled = (): void => {
       this.#unsentStates -= 1;
@@ -203,6 +213,7 @@ export class Watcher {
     if (position) this.#newSinceMs = 0;
     for (const event of events) {
       this.#states.noteEvent(event);
+      this.#readiness.noteEvent(event, readMs);
       parcels.push(...parcelOf(this.#events, event, [reportOf(this.#known, event)]));
     }
     // A watch can be far behind, so its changes show only that it has come as far as their own times.
