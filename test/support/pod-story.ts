@@ -91,6 +91,18 @@ export class PodStory {
     return this;
   }
 
+  /** The watcher's line about the workload, which has had no ready pod since the age `since`. */
+  isDown(ago: number, since = ago + 300): this {
+    const { resource } = this.is(ago, 'down', 'The workload has no ready pod', since).lines.at(-1);
+    delete resource['k8s.pod.uid'];
+    return this;
+  }
+
+  isUp(ago: number): this {
+    delete this.is(ago, 'up', 'The workload is no longer down', ago).lines.at(-1).resource['k8s.pod.uid'];
+    return this;
+  }
+
   exits(ago: number, code: number, reason = 'Error'): this {
     const msg = `${reason}: Container app ${reason === 'OOMKilled' ? 'ran out of memory' : `exited with code ${code}`}`;
     const text = JSON.stringify({ level: 'error', msg, reason, exit_code: code, restart_count: this.#run });

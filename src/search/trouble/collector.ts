@@ -9,6 +9,7 @@ import { crashes } from './crashes.ts';
 import { ROLLOUTS } from './events.ts';
 import { complaints, errors } from './floods.ts';
 import { followsBoot, losses } from './losses.ts';
+import { outages } from './outages.ts';
 import { ranked, rankOf } from './ranking.ts';
 import { relapses } from './relapses.ts';
 import { failedRequests } from './requests.ts';
@@ -27,6 +28,7 @@ const RULES = [
   crashes,
   stuck,
   warnings,
+  outages,
   losses,
   relapses,
   failedUpstreams,
@@ -55,6 +57,10 @@ function chosenOf(first: Finding, later: Finding): Finding {
   if (first.isFading) return later;
   const urgency = urgencyOf(later);
   if (!isMoreUrgent(urgency, urgencyOf(first))) return first;
+  if (later.lacksReason && first.kind === 'kubernetes') {
+    const problem = `${first.problem}, and ${later.problem}`;
+    return { ...first, urgency, problem, since: Math.min(first.since, later.since) };
+  }
   // Kubernetes reports that a container stays down, or that a Job has failed, and the crash has the cause.
   return first.kind === 'crash' && later.kind === 'kubernetes' ? { ...first, urgency } : later;
 }
@@ -166,7 +172,8 @@ export class TroubleSearch implements Collector {
 
   async *#afterBoot(workload: Workload, finding: Finding): Sliced<Finding> {
     const mayHeal =
-      urgencyOf(finding) === 'critical' &&
+      finding.urgency !== undefined &&
+      finding.urgency !== 'none' &&
       !isJob(workload) &&
       (yield* followsBoot(this.#scans, workload, this.#timeline, finding.since));
     return mayHeal ? { ...finding, urgency: 'none' } : finding;
@@ -201,7 +208,7 @@ export class TroubleSearch implements Collector {
 
   #rowOf(
     workload: Workload,
-    { term, severity: _, isFading: __, mayBeKnown: ___, ...finding }: Found,
+    { term, severity: _, isFading: __, mayBeKnown: ___, lacksReason: ____, ...finding }: Found,
   ): TroubleRow {
     const shown = this.#workloads.shown(workload);
     const { period } = this.#timeline;

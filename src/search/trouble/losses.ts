@@ -1,16 +1,15 @@
 // Containers that were lost with their node. They have not failed, so their exit code and their last lines mean nothing.
+import { PATIENCE_MS } from '../../contract/pod-states.ts';
 import { grouped } from '../../lib/text.ts';
 import { LOST_RUNS } from './events.ts';
 import { LOOP_MS } from './exits.ts';
 import type { Finding, Rule } from './rule.ts';
 import type { Scans, Sliced } from './scans.ts';
 import { HOUR_MS, sumOf, type Timeline } from './timeline.ts';
-import { GRACE_MS } from './urgency.ts';
+import { BOOT_MS, REPEATS_MIN } from './urgency.ts';
 import type { Workload } from './workloads.ts';
 
 const LOSSES_READ = 50;
-/** A container that is lost so often within an hour has a broken node, or breaks it. */
-const REPEATS_MIN = 3;
 
 const hasExitsSince = ({ series: { crashes } }: Workload, timeline: Timeline, sinceMs: number): boolean =>
   crashes !== undefined && sumOf(crashes, timeline.bucketOf(sinceMs)) > 0;
@@ -23,10 +22,10 @@ export async function* followsBoot(
   sinceMs: number,
 ): Sliced<boolean> {
   const { untilMs } = timeline.period;
-  const period = { sinceMs: untilMs - GRACE_MS.boot, untilMs };
+  const period = { sinceMs: untilMs - BOOT_MS, untilMs };
   if (!hasExitsSince(workload, timeline, period.sinceMs)) return false;
   const losses = yield* scans.timesOf({ workload, query: LOST_RUNS, period });
-  return losses !== null && sinceMs >= losses.firstMs - GRACE_MS.lostNode;
+  return losses !== null && sinceMs >= losses.firstMs - PATIENCE_MS;
 }
 
 async function* examine(scans: Scans, workload: Workload, timeline: Timeline): Sliced<Finding | null> {
@@ -38,6 +37,7 @@ async function* examine(scans: Scans, workload: Workload, timeline: Timeline): S
   const { pod, container, reason } = newest.fields;
   const own = lost.filter(({ fields }) => fields.pod === pod && fields.container === container);
   const repeats = own.filter(({ timeMs }) => newest.timeMs - timeMs <= HOUR_MS);
+  // Its node is broken then, or the container breaks it.
   const isRepeated = repeats.length >= REPEATS_MIN;
   // The kubelet also loses track of the containers of a pod that it evicts.
   if (reason !== 'Unknown' && !isRepeated) return null;

@@ -10,7 +10,7 @@ import type { Finding, Rule } from './rule.ts';
 import type { Scans, Sliced } from './scans.ts';
 import { States } from './states.ts';
 import { SECOND_MS, sumOf, type Timeline } from './timeline.ts';
-import { GRACE_MS } from './urgency.ts';
+import { BOOT_MS } from './urgency.ts';
 import { isJob, termOf, type Workload } from './workloads.ts';
 
 const FAILURES_READ = 50;
@@ -49,7 +49,7 @@ async function* withoutBoots(
   const query = `${LOST_RUNS} AND ${termOf('pod', lines[0]?.fields.pod ?? '')}`;
   const losses = yield* scans.newest(FAILURES_READ, { workload, query, period, isWhole: true });
   return lines.filter(
-    ({ timeMs }) => !losses.some((loss) => timeMs >= loss.timeMs && timeMs - loss.timeMs <= GRACE_MS.boot),
+    ({ timeMs }) => !losses.some((loss) => timeMs >= loss.timeMs && timeMs - loss.timeMs <= BOOT_MS),
   );
 }
 

@@ -15,6 +15,8 @@ export interface Finding
   readonly isFading?: boolean;
   /** It may be accepted, as a retired service is. So another finding that began later and goes on takes its place. */
   readonly mayBeKnown?: boolean;
+  /** It says only how urgent the problem is, so an earlier finding keeps its place and takes that urgency. */
+  readonly lacksReason?: boolean;
   /** Orders findings of one kind: the worst has the highest. */
   readonly severity: number;
 }

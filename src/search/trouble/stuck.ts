@@ -1,15 +1,22 @@
 // Pods that Kubernetes itself reports as stuck or unready. Their warnings only explain why.
-import { isStuck, type StuckState } from '../../contract/pod-states.ts';
+import { isStuck, PATIENCE_MS, type StuckState } from '../../contract/pod-states.ts';
 import { type Cause, causeOf, crashCauseOf } from './cause.ts';
 import { containerOf, probeOf, runOf } from './crashes.ts';
 import { eventsOf, isProbeKill } from './events.ts';
-import { LOOP_MS } from './exits.ts';
 import { type Line, POD_ID_FIELD } from './lines.ts';
 import type { Finding, Rule } from './rule.ts';
 import type { Scans, Sliced } from './scans.ts';
-import { type Flapping, STATES, STUCK_HOLDS_MS, States } from './states.ts';
-import { MINUTE_MS, sumOf, type Timeline } from './timeline.ts';
-import { criticalIf, GRACE_MS, isMoreUrgent, lacksObject, limitedFor } from './urgency.ts';
+import {
+  type Flapping,
+  hasRecentStates,
+  RECORDING_MS,
+  STATES,
+  STUCK_HOLDS_MS,
+  States,
+  sinceMsOf,
+} from './states.ts';
+import { MINUTE_MS, type Timeline } from './timeline.ts';
+import { isMoreUrgent, limitedFor, REPEATS_MIN, warningIf } from './urgency.ts';
 import { causeOfWarning, findingOf, WARNINGS } from './warnings.ts';
 import { isJob, termOf, type Workload } from './workloads.ts';
 
@@ -34,89 +41,53 @@ async function* withOwnLines(scans: Scans, workload: Workload, stuck: Line): Sli
   return printed ? { ...printed, cause: `${stuck.text}\n${printed.cause}` } : causeOf(stuck);
 }
 
-const sinceMsOf = ({ fields, timeMs }: Line): number =>
-  Math.min(Date.parse(fields.since ?? '') || timeMs, timeMs);
-
-/** Whether the pod has had enough time to get over its state. The messages are those of src/events/status.ts. */
-function isOverdue(line: Line, timeline: Timeline): boolean {
-  const { fields, text } = line;
-  const ageMs = timeline.ageMsOf(sinceMsOf(line));
-  if (fields.pod_state === 'unready')
-    return ageMs >= (text.includes('does not report') ? GRACE_MS.lostNode : GRACE_MS.probe);
-  const waitsForNode = /ContainerCreating|PodInitializing|has not taken up|has not started$/.test(text);
-  return (fields.pod_state === 'waiting' && !waitsForNode) || ageMs >= GRACE_MS.infrastructure;
-}
-
-/** Whether an earlier pod had this state too long ago, and none has started since. A CronJob may replace each pod before it is overdue. */
-async function* hasWaitedBefore(
-  scans: Scans,
-  workload: Workload,
-  timeline: Timeline,
-  state: StuckState,
-): Sliced<boolean> {
-  if (workload.kind !== 'CronJob' || (state !== 'unscheduled' && state !== 'waiting')) return false;
-  const { untilMs } = timeline.period;
-  const recent = { sinceMs: untilMs - STUCK_HOLDS_MS, untilMs };
-  const [start] = yield* eventsOf(scans, workload, ['Started', 'Completed'], recent);
-  const period = { sinceMs: start?.timeMs ?? recent.sinceMs, untilMs: untilMs - GRACE_MS.infrastructure };
-  const query = `${STATES} AND ${termOf('pod_state', state)}`;
-  return period.sinceMs < period.untilMs && (yield* scans.timesOf({ workload, query, period })) !== null;
-}
-
 async function* findingOfStuck(
   scans: Scans,
   workload: Workload,
   timeline: Timeline,
-  { stuckPodIds }: States,
+  states: States,
 ): Sliced<Finding | null> {
   const { untilMs } = timeline.period;
   const recent = { sinceMs: untilMs - STUCK_HOLDS_MS, untilMs };
+  const stuckPodIds = states.stuckPodIdsAt(untilMs);
   if (stuckPodIds.length === 0) return null;
   const pods = stuckPodIds.slice(0, PODS_READ).map((id) => termOf(POD_ID_FIELD, id));
   const lines = yield* scans.newest(LINES_READ, {
     workload,
-    query: `${STATES} AND (${pods.join(' OR ')})`,
+    query: `${STATES} AND NOT pod_state:=deleted AND (${pods.join(' OR ')})`,
     period: recent,
   });
   const ofPods = Map.groupBy(lines, ({ fields }) => fields[POD_ID_FIELD]);
   const latest = Array.from(ofPods.values(), ([newest]) => newest as Line);
   // A pod that has only just got stuck must not hide one that stays so.
-  const line = latest.find((one) => isOverdue(one, timeline)) ?? latest[0];
+  const [line] = latest.sort((one, other) => sinceMsOf(one) - sinceMsOf(other));
   const state = line?.fields.pod_state;
   if (line === undefined || !isStuck(state)) return null;
-  const sinceMs = Math.max(timeline.history.sinceMs, sinceMsOf(line));
+  const history = states.before(sinceMsOf(line));
+  const sinceMs = Math.max(timeline.history.sinceMs, history.sinceMs);
   const period = { sinceMs: sinceMs - WARNED_BEFORE_MS, untilMs };
   const { problem, warnings } = MEANINGS[state];
   const query = `${WARNINGS} AND ${warnings}`;
   const count = (yield* scans.timesOf({ workload, query, period }))?.count ?? 0;
-  // The kubelet warns only when a container has exited repeatedly. A Job that restarts its container has not failed yet.
-  const isDue =
-    state === 'restarting'
-      ? !isJob(workload) && (count > 0 || isOverdue(line, timeline))
-      : isOverdue(line, timeline) || (yield* hasWaitedBefore(scans, workload, timeline, state));
-  const facts = (isCritical: boolean) => ({
-    count,
-    since: sinceMs,
-    urgency: limitedFor(workload, line, criticalIf(isCritical)),
-  });
+  const isDue = timeline.ageMsOf(sinceMs) >= PATIENCE_MS + RECORDING_MS || history.occasions >= REPEATS_MIN;
+  let urgency = warningIf(isDue);
+  // The kubelet warns only of a crash loop. A Job that restarts its container has not failed yet.
+  if (state === 'restarting' && count > 0) urgency = isJob(workload) ? 'none' : 'critical';
+  const facts = { count, since: sinceMs, urgency: limitedFor(workload, line, urgency) };
   if (state === 'restarting') {
     const kills = yield* eventsOf(scans, workload, ['Killing'], period);
     const kill = kills.find((one) => isProbeKill(one) && `${containerOf(one)}` === `${containerOf(line)}`);
-    if (kill) return findingOf('restarted by its probe', facts(isDue), yield* probeOf(scans, workload, kill));
+    if (kill) return findingOf('restarted by its probe', facts, yield* probeOf(scans, workload, kill));
   }
   const ofPod = `${query} AND ${termOf('pod', line.fields.pod ?? '')}`;
   const [warning] = yield* scans.newest(1, { workload, query: ofPod, period });
   const cause = yield* warning
     ? causeOfWarning(scans, workload, timeline, warning, line)
     : withOwnLines(scans, workload, line);
-  return findingOf(
-    warning?.fields.reason === 'Unhealthy' ? 'fails its probe' : problem,
-    facts(isDue || (state === 'waiting' && warning !== undefined && lacksObject(warning))),
-    cause,
-  );
+  return findingOf(warning?.fields.reason === 'Unhealthy' ? 'fails its probe' : problem, facts, cause);
 }
 
-/** For a pod that is ready again before each grace period ends. The finding lasts while it is ready, so that its alert does too. */
+/** For a pod that is ready again before its problem has lasted. The finding lasts while it is ready, so that its alert does too. */
 async function* findingOfFlapping(
   scans: Scans,
   workload: Workload,
@@ -137,8 +108,7 @@ async function* findingOfFlapping(
   const query = `${WARNINGS} AND ${MEANINGS.unready.warnings} AND ${termOf('pod', line.fields.pod ?? '')}`;
   const count = (yield* scans.timesOf({ workload, query, period }))?.count ?? 0;
   const [warning = line] = yield* scans.newest(1, { workload, query, period });
-  const urgency = limitedFor(workload, line, spanMs <= LOOP_MS ? 'critical' : 'warning');
-  return findingOf('keeps becoming unready', { count, since, urgency }, causeOf(warning));
+  return findingOf('keeps becoming unready', { count, since, urgency: 'warning' }, causeOf(warning));
 }
 
 async function* examine(scans: Scans, workload: Workload, timeline: Timeline): Sliced<Finding | null> {
@@ -152,10 +122,5 @@ async function* examine(scans: Scans, workload: Workload, timeline: Timeline): S
     : present;
 }
 
-export const stuck: Rule = (workload, timeline) => {
-  const { states } = workload.series;
-  const first = timeline.bucketOf(timeline.period.untilMs - STUCK_HOLDS_MS);
-  return states && sumOf(states, first) > 0
-    ? { examine: (scans) => examine(scans, workload, timeline) }
-    : null;
-};
+export const stuck: Rule = (workload, timeline) =>
+  hasRecentStates(workload, timeline) ? { examine: (scans) => examine(scans, workload, timeline) } : null;

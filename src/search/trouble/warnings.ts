@@ -1,5 +1,6 @@
 // Kubernetes' warnings that still hold, such as an image that cannot be pulled. A healthy rollout has warnings too, but they stop soon,
 // or a later Event shows that the pod has got past them. Where the watcher records the states of pods, those decide instead (stuck.ts).
+import { PATIENCE_MS } from '../../contract/pod-states.ts';
 import type { Urgency } from '../../contract/trouble.ts';
 import { grouped } from '../../lib/text.ts';
 import type { Period } from '../protocol/types.ts';
@@ -15,7 +16,7 @@ import type { Finding, Rule } from './rule.ts';
 import type { Scans, Sliced } from './scans.ts';
 import { States } from './states.ts';
 import { MINUTE_MS, SECOND_MS, type Timeline } from './timeline.ts';
-import { criticalIf, GRACE_MS, lacksObject, limitedFor } from './urgency.ts';
+import { limitedFor, REPEATS_MIN, warningIf } from './urgency.ts';
 import { isJob, termOf, type Workload } from './workloads.ts';
 
 /** The kubelet repeats DNSConfigForming for every pod of a node that has many name servers. */
@@ -34,31 +35,22 @@ interface Meaning {
   readonly until?: string;
   /** The state of a pod shows whether it holds. */
   readonly hasState?: true;
-  /** Unless it is about a container that cannot start, it may only mean that a node, a volume or a network is not there yet. */
-  readonly mayHeal?: true;
 }
 
 const MEANINGS: readonly Meaning[] = [
   { reasons: new RegExp(`^(?:${JOB_FAILURES.join('|')})$`), problem: 'the Job failed', until: 'Completed' },
   { reasons: /^FailedCreate$/, problem: 'cannot create pods', until: 'SuccessfulCreate' },
-  {
-    reasons: /^FailedScheduling$/,
-    problem: 'cannot be scheduled',
-    until: 'Scheduled',
-    hasState: true,
-    mayHeal: true,
-  },
+  { reasons: /^FailedScheduling$/, problem: 'cannot be scheduled', until: 'Scheduled', hasState: true },
   {
     reasons: /^(?:Failed(?:Mount|AttachVolume|CreatePodSandBox)?|ErrImageNeverPull|InspectFailed)$/,
     problem: 'cannot start',
     until: 'Started',
     hasState: true,
-    mayHeal: true,
   },
   { reasons: /^Evicted$/, problem: 'was evicted', until: 'Started' },
   { reasons: /^BackOff$/, problem: 'keeps restarting', hasState: true },
   { reasons: /^(?:Unhealthy|ProbeError)$/, problem: 'fails its probe', hasState: true },
-  { reasons: /^/, problem: 'Kubernetes warns', mayHeal: true },
+  { reasons: /^/, problem: 'Kubernetes warns' },
 ];
 const PROGRESS_REASONS = [...new Set(MEANINGS.flatMap(({ until }) => until ?? []))];
 
@@ -112,12 +104,26 @@ function isSettledByStates(warning: Line, states: States): boolean {
   return meaningOf(warning).hasState === true && (state ?? warning.fields[HAS_STATES_FIELD]) !== undefined;
 }
 
-/** `warning` is the newest of a pod or an owner, which has had such warnings since `sinceMs`. */
-function isDue(warning: Line, sinceMs: number, workload: Workload, timeline: Timeline): boolean {
-  const { mayHeal, until } = meaningOf(warning);
-  if (warning.fields.reason === 'BackOff') return !isJob(workload);
-  const isDefinite = until === 'Started' && (warning.fields.container !== undefined || lacksObject(warning));
-  return !mayHeal || isDefinite || timeline.ageMsOf(sinceMs) >= GRACE_MS.infrastructure;
+type Times = { readonly count: number; readonly firstMs: number; readonly lastMs: number };
+
+const repeats = ({ count, firstMs, lastMs }: Times): boolean =>
+  count >= REPEATS_MIN && lastMs - firstMs >= PATIENCE_MS;
+
+/** `warning` is the newest of those that `times` counts. */
+function urgencyOfWarnings(warning: Line, times: Times, workload: Workload, timeline: Timeline): Urgency {
+  if (warning.fields.reason === 'BackOff') return isJob(workload) ? 'none' : 'critical';
+  // A pod stays stuck until it gets further, and nothing may replace one that has no workload.
+  const stays = meaningOf(warning).hasState || workload.field === 'pod';
+  return warningIf(repeats(times) || (stays && timeline.ageMsOf(times.firstMs) >= PATIENCE_MS));
+}
+
+/** The newest eviction, if they go on. Each is over at once, because the pod is replaced. */
+function repeatedEvictionIn(warnings: readonly Line[], timeline: Timeline): Line[] {
+  const all = warnings.filter(({ fields }) => fields.reason === 'Evicted');
+  const [newest] = all;
+  if (newest === undefined) return [];
+  const times = { count: all.length, firstMs: (all.at(-1) as Line).timeMs, lastMs: newest.timeMs };
+  return repeats(times) && timeline.ageMsOf(newest.timeMs) <= REPEATED_MS.kubelet ? [newest] : [];
 }
 
 export function findingOf(
@@ -214,7 +220,7 @@ async function* findingOfWarning(
   timeline: Timeline,
   { warning, holding, events, period }: Evidence,
 ): Sliced<Finding | null> {
-  const { problem, until } = meaningOf(warning);
+  const { problem, until, hasState } = meaningOf(warning);
   const { reason = '', pod } = warning.fields;
   const isOfJob = until === 'Completed';
   if (isOfJob && (yield* isJobDeleted(scans, workload, timeline))) return null;
@@ -228,17 +234,17 @@ async function* findingOfWarning(
   const pods = holding.flatMap(({ fields }) =>
     fields.reason === reason && fields.pod ? termOf('pod', fields.pod) : [],
   );
-  const terms = [WARNINGS, termOf('reason', reason), ...(pod && until ? [`(${pods.join(' OR ')})`] : [])];
-  const times = yield* scans.timesOf({
-    workload,
-    query: terms.join(' AND '),
-    period: { ...period, sinceMs },
-  });
-  const since = times?.firstMs ?? sinceMs;
+  const terms = [
+    WARNINGS,
+    termOf('reason', reason),
+    ...(hasState && until && pod ? [`(${pods.join(' OR ')})`] : []),
+  ];
+  const wanted = { workload, query: terms.join(' AND '), period: { ...period, sinceMs } };
+  const times = (yield* scans.timesOf(wanted)) ?? { count: 1, firstMs: sinceMs, lastMs: sinceMs };
   const urgency = runs
     ? urgencyOfFailed(workload, runs)
-    : criticalIf(isDue(warning, since, workload, timeline));
-  const facts = { count: times?.count ?? 1, since, urgency: limitedFor(workload, warning, urgency) };
+    : urgencyOfWarnings(warning, times, workload, timeline);
+  const facts = { count: times.count, since: times.firstMs, urgency: limitedFor(workload, warning, urgency) };
   return findingOf(problem, facts, yield* causeOfWarning(scans, workload, timeline, warning));
 }
 
@@ -268,6 +274,7 @@ async function* examine(
     .filter((group) => stillHolds(group, events, timeline))
     .map(([newest]) => newest as Line)
     .filter((newest) => !isSettledByStates(newest, states))
+    .concat(repeatedEvictionIn(warnings, timeline))
     .sort((one, other) => MEANINGS.indexOf(meaningOf(one)) - MEANINGS.indexOf(meaningOf(other)));
   const kill = events.find(
     (event) =>

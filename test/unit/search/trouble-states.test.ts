@@ -68,6 +68,21 @@ describe('a stuck pod', () => {
   });
 });
 
+describe('a workload that is down', () => {
+  it('has the reason of its stuck pod, and the start of the outage', async () => {
+    const row = await rowOf(waiting(200).isDown(60, 900));
+    assert.deepEqual(
+      [row.problem, row.cause, ageOf(row.since), row.urgency],
+      ['cannot start, 1 warning, and has no ready pod', PULL, 900, 'critical'],
+    );
+  });
+
+  it('leaves the list when it is up, when a pod has recovered, or if no watcher repeats its state', async () => {
+    for (const story of [app().isDown(600).isUp(9), app().isDown(600).is(9, 'ready'), app().isDown(2 * HOUR)])
+      assert.deepEqual(await rowsOf(story), []);
+  });
+});
+
 describe('a crash', () => {
   it('has ended when its pod recovers or is deleted', async () => {
     for (const state of ['ready', 'deleted'])

@@ -21,6 +21,8 @@ const LIMIT = 'BackoffLimitExceeded: Job has reached the specified backoff limit
 const BACK_OFF = 'BackOff: Back-off restarting failed container app';
 const CREATING = 'Container app has not started: ContainerCreating';
 const RESTARTING = 'Container app waits for its restart';
+const QUOTA = 'FailedCreate: exceeded quota';
+const EVICTED = 'Evicted: The node was low on resource: memory';
 const KILLED = 'Killing: Container app failed liveness probe, will be restarted';
 
 const once = () => app('job', { kind: 'Job' });
@@ -70,6 +72,15 @@ function flaps(...ages: number[]): PodStory {
   }
   return story;
 }
+/** Each pod is stuck from one of these ages, and is replaced after `seconds`. */
+function replacedWhileStuck(story: () => PodStory, seconds: number, ...ages: number[]): PodStory {
+  const pods = ages.map((ago) => {
+    const pod = ago > 30 ? story().is(ago - 30, 'unscheduled') : story();
+    return ago > seconds ? pod.is(ago - seconds, 'deleted') : pod;
+  });
+  return together(pods[0], ...pods.slice(1));
+}
+const evicted = (...ages: number[]) => ages.map((ago) => app().event(ago, 'warn', EVICTED, 'pod'));
 const deletesJob = (story: PodStory, ago: number, scheduled: number) => {
   const minute = Math.floor((END_MS / 1000 - scheduled) / MINUTE);
   return story.event(ago, 'info', `SuccessfulDelete: Deleted job ${story.name}-${minute}`, 'workload');
@@ -98,6 +109,26 @@ const STORIES: Record<string, Record<string, PodStory>> = {
       job().is(30, 'unscheduled'),
       job().is(390, 'unscheduled').event(330, 'info', 'Started: Started container app').is(300, 'finished'),
     ),
+    'lacks its image for a minute': app().is(30, 'waiting', 'Container app has not started: ErrImagePull'),
+    'lacks a Secret for 70 s': app()
+      .event(70, 'warn', 'FailedMount: secret "db" not found', 'pod')
+      .is(40, 'waiting', CREATING),
+    'has waited five minutes, and may have recovered unrecorded': app().is(285, 'unscheduled'),
+    'waits two minutes for its quota': app().every(20, 120, 0, warning(QUOTA, 'workload')),
+    'could not create a pod once, ten minutes ago': app().event(600, 'warn', QUOTA, 'workload'),
+    'had one pod evicted, ten minutes ago': together(...evicted(600)),
+    'had three pods evicted together': together(...evicted(600, 590, 580)),
+    'has a stuck pod, long after another was deleted': replacedWhileStuck(app, 400, 2000, 60),
+    'has a stuck pod after three that were deleted together': replacedWhileStuck(app, 99, 900, 890, 880, 60),
+    'has a pod waiting after each drain': together(
+      app().is(30, 'unscheduled'),
+      ...[130, 230, 330, 430].map((ago) =>
+        app()
+          .is(ago, 'unscheduled')
+          .is(ago - 90, 'ready'),
+      ),
+    ),
+    'was down, and has a new pod that waits': app().isDown(900).isUp(600).is(30, 'unscheduled'),
     'waits for its volume': app()
       .event(99, 'warn', 'FailedAttachVolume: Multi-Attach error', 'pod')
       .is(70, 'waiting', CREATING),
@@ -147,6 +178,34 @@ const STORIES: Record<string, Record<string, PodStory>> = {
     ),
   },
   warning: {
+    'has a replica that waits for a node, as a newer one does': together(
+      app().is(305, 'unscheduled'),
+      app().is(9, 'unscheduled'),
+    ),
+    'has a replica without its image': app().is(
+      305,
+      'waiting',
+      'Container app has not started: ErrImagePull',
+    ),
+    'has a replica on a lost node': app().is(400, 'unready', 'The pod is not ready: node a does not report'),
+    'waits for a node, without pod states': app().event(310, 'warn', 'FailedScheduling: 0/6 nodes', 'pod'),
+    'has its stuck pod replaced every four minutes': replacedWhileStuck(app, 240, 340, 100),
+    'has just had its stuck pod replaced again': replacedWhileStuck(app, 240, 500, 260, 20),
+    'is a CronJob that replaces each pod before it gets a node': replacedWhileStuck(job, 180, 420, 240, 60),
+    'gets stuck for the third time in an hour': replacedWhileStuck(app, 99, 2000, 1000, 60),
+    'cannot finish its rollout because of its quota': app().every(100, 330, 0, warning(QUOTA, 'workload')),
+    'is ready, but lacks a pull secret': app().every(
+      75,
+      1500,
+      0,
+      warning('FailedToRetrieveImagePullSecret: x'),
+    ),
+    'has a pod evicted every five minutes': together(
+      ...evicted(660, 360, 60).map((one) => one.is(5, 'deleted')),
+    ),
+    'is an evicted pod without an owner': bare(evicted(310)[0]),
+    'is unready for most of every two minutes': flaps(280, 160, 40),
+    'is ready for a moment, as every two minutes': flaps(360, 240, 120),
     'is a CronJob that failed once': fails(fails(job(), 900, 800).completes(600), 300),
     'is a CronJob that replaced one crashing Job': replaced(job(), 360),
     'is unready every 20 minutes': flaps(2440, 1240, 40),
@@ -190,28 +249,13 @@ const STORIES: Record<string, Record<string, PodStory>> = {
       .is(30, 'unscheduled'),
   },
   critical: {
-    'waits five minutes for a node': app().is(275, 'unscheduled'),
-    'waits five minutes for a node, as a new replica does': together(
-      app().is(275, 'unscheduled'),
-      app().is(9, 'unscheduled'),
-    ),
-    'is a CronJob that replaces each pod before it gets a node': together(
-      job().is(30, 'unscheduled'),
-      ...[390, 210].map((ago) =>
-        job()
-          .is(ago, 'unscheduled')
-          .is(ago - 150, 'deleted'),
-      ),
-    ),
+    'has had no pod on a node for five minutes': app().is(280, 'unscheduled').isDown(5),
+    'is down between two of its pods': app().is(280, 'unscheduled').is(20, 'deleted').isDown(5),
+    'is down for a reason that Kubernetes does not give': app().isDown(1500),
+    'has no pod because of its quota': app().every(100, 330, 0, warning(QUOTA, 'workload')).isDown(25),
+    'is down again': app().isDown(900).isUp(600).isDown(5),
     'is a CronJob that replaces each crashing Job': replaced(job(), 960, 660, 360),
-    'is unready for most of every two minutes': flaps(280, 160, 40),
-    'is ready for a moment, as every two minutes': flaps(360, 240, 120),
-    'lacks its image': app().is(5, 'waiting', 'Container app has not started: ErrImagePull'),
-    'lacks a Secret': app()
-      .event(35, 'warn', 'FailedMount: secret "db" not found', 'pod')
-      .is(5, 'waiting', CREATING),
-    'stays on a lost node': app().is(400, 'unready', 'The pod is not ready: node a does not report'),
-    'exits once and stays unready': app().exits(50, 1).is(20, 'unready', 'Container app is not ready', 150),
+    'exits once and stays down': app().exits(330, 1).is(280, 'unready').isDown(25),
     'exits three times at once': app().exits(17, 1).exits(15, 1).exits(3, 1),
     'is in a crash loop of which only the last exit is known': app()
       .exits(99, 0)
@@ -247,7 +291,7 @@ const STORIES: Record<string, Record<string, PodStory>> = {
       'workload',
     ),
     'is a Job that is not retried': attempt(once(), 600),
-    'is a Job whose retry lacks its image': attempt(once(), 99).starts(80).is(5, 'waiting', 'ErrImagePull'),
+    'is a Job whose retry lacks its image': attempt(once(), 340).starts(320).is(280, 'waiting').isDown(5),
     'is a CronJob that failed three times': fails(job(), 900, 600, 300),
     'is a nightly CronJob that failed twice': fails(job(), 30 * HOUR, 6 * HOUR),
     "is an operator's crashing pod": bare(looping(app(), HOUR, 0), true),
