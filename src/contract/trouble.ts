@@ -45,13 +45,16 @@ const TROUBLE_ROW = object(
     since: time('When it began'),
     orEarlier: { ...flag, description: 'It was already so in the oldest lines that were counted' },
     ended: time('Only if it is over: about when it last occurred'),
+    silentSince: time(
+      'Only if its collector sends nothing, so that the row shows the last known state: since when',
+    ),
     new: { ...flag, description: 'It began in the period' },
     cause: { ...text, description: 'Real messages, one on each line. Omitted if time ran out' },
     example: SEARCH_PATTERN.properties.example,
     rollout: time('The last rollout in the half hour before it began'),
     query: { ...text, description: 'Selects the lines that show it' },
   },
-  [...OPTIONAL_NAMES, 'ended', 'cause', 'example', 'rollout'],
+  [...OPTIONAL_NAMES, 'ended', 'silentSince', 'cause', 'example', 'rollout'],
 );
 export interface TroubleRow extends ValueOf<typeof TROUBLE_ROW> {}
 
