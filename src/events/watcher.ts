@@ -147,7 +147,9 @@ export class Watcher {
 
   async sendStates(): Promise<void> {
     if (!this.isCurrent || this.#isStopping) return;
-    const due = [...this.#states.takeDue(Date.now()), ...this.#readiness.takeDue(Date.now())];
+    // While the watch is interrupted, a workload may have become ready unseen.
+    const outages = this.#podsResumed === null ? this.#readiness.takeDue(Date.now()) : [];
+    const due = [...this.#states.takeDue(Date.now()), ...outages];
     this.#unsentStates += due.length;
     const onSettled = (): void => {
       this.#unsentStates -= 1;

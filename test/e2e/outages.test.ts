@@ -82,7 +82,10 @@ describe('alerts on what is down', { skip: !process.env.LAB && 'only the lab can
     'a StatefulSet on a dead node is critical until the node returns, and a Deployment is not',
     async () => {
       // The other nodes keep the watcher and the sender running.
-      const needed = await stack.namespace.pods('app.kubernetes.io/component in (events, alerts)');
+      const needed = [
+        ...(await stack.namespace.pods('distributed-logger/collects=events')),
+        ...(await stack.namespace.pods('app.kubernetes.io/component=alerts')),
+      ];
       assert.equal(needed.length, 2);
       const { node } = (await stack.loggers()).findLast((one) =>
         needed.every(({ spec }) => spec.nodeName !== one.node),

@@ -5,10 +5,12 @@ const STATES = 'src/events/states.ts';
 const GAP = 'src/events/gap.ts';
 const LOOP = 'src/shipping/sending-loop.ts';
 const PROGRESS = 'src/events/progress.ts';
+const READINESS = 'src/events/readiness.ts';
 const SAVED = 'src/events/saved.ts';
 const WATCH = 'src/kubernetes/watch.ts';
 const WATCHER = 'src/events/watcher.ts';
 const outages = unit('events/outages');
+const readiness = unit('events/readiness');
 const saved = unit('events/saved');
 const watch = unit('kubernetes/watch');
 const watcher = unit('events/watcher');
@@ -16,7 +18,25 @@ const states = unit('events/states');
 
 export const WATCHER_MUTANTS = mutantsOf({
   "watcher: another namespace's warning counts": [STATES, '{namespace}/', '{0}/', states],
-  'watcher: a crash is not saved': [STATES, 'recorded, crashMs });', 'recorded });', states],
+  'watcher: a crash is not saved': [
+    STATES,
+    'undefined }, recorded, crashMs',
+    'undefined }, recorded',
+    states,
+  ],
+  'watcher: a replaced pod erases an outage': [
+    READINESS,
+    'wantedMs > REPLACING_MS',
+    'wantedMs > 0',
+    readiness,
+  ],
+  'watcher: a ready moment ends an outage': [READINESS, 'worksMs >= LASTING_MS', 'worksMs >= 0', readiness],
+  'watcher: an interrupted watch begins an outage': [
+    WATCHER,
+    'this.#podsResumed === null ? ',
+    'true ? ',
+    watcher,
+  ],
   'watcher: a pod that a list has counts as deleted': [STATES, 'tracked.list === list', 'false', states],
   'watcher: a stored change is sent again': [PROGRESS, 'this.#stored.has(version) || ', '', watcher],
   'watcher: the position passes an unsent change': [

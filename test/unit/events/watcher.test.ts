@@ -446,3 +446,26 @@ describe('the state of a pod', () => {
     assert.deepEqual(loggers.reasons, ['unscheduled']);
   });
 });
+
+test('an outage is recorded and saved, but not while the watch of pods is interrupted', async (t) => {
+  t.mock.timers.enable({ apis: ['Date'], now: Date.now() });
+  const loggers = new FakeLoggers();
+  const { watcher, watches, stop } = start(loggers);
+  const unplaced = pod('shop/db-0', [], { owner: 'StatefulSet/db', spec: { nodeName: undefined } });
+  watches.emit('pods', [changeOf(unplaced, 2)], '2');
+  await sleep(1);
+  const passTwoRounds = async () => {
+    for (const ms of [MINUTE_MS, MINUTE_MS]) {
+      t.mock.timers.tick(ms);
+      await watcher.sendStates();
+    }
+  };
+  watcher.interruptPods();
+  await passTwoRounds();
+  await sleep(100);
+  assert.ok(!loggers.reasons.includes('down'));
+  watcher.resumePods();
+  await passTwoRounds();
+  assert.match((await stop()).outages, /StatefulSet/);
+  assert.deepEqual(loggers.reasons, ['unscheduled', 'down']);
+});
