@@ -1,4 +1,5 @@
-// Puts the workloads with the same cause together, for the page and for dlog on a terminal. Programs get the rows in the loggers' order.
+// Labels the rows of trouble, and puts those with the same cause together, for the page and for dlog on a terminal. Programs get the
+// rows in the loggers' order.
 
 /** @import { TroubleRow } from '../contract/trouble.ts' */
 
@@ -14,6 +15,10 @@ const LOOPBACK = /^(?:localhost|127\.)/;
 /** Times, ids and amounts. The group keeps addresses, codes of errors, and numbers that may be a status. */
 const VARYING =
   /(\b\d+(?:\.\d+){3}\b|(?<![\w.:,])[45]\d\d\b|(?<=(?:[Ee]rror|[Cc]ode|status|errno)[ :=]{1,2}|\b[A-Z]{2,5}-)\d+\b)|\b(?:\d\w*|[\da-f]{8,}\b)/g;
+
+/** @param {TroubleRow} row */
+export const urgencyLabelOf = ({ urgency, ended }) =>
+  ended !== undefined ? 'ended' : urgency === 'none' ? 'no alert' : urgency;
 
 /** Its cause without what differs between workloads that fail alike. @param {TroubleRow} row */
 export const wordingOf = ({ cause = '' }) => cause.replace(VARYING, (_, kept) => kept ?? '0');
@@ -35,16 +40,27 @@ function sharedCauseOf(row) {
 const isExhaustedDatabase = ({ cause = '', workload = '' }) =>
   EXHAUSTED.test(cause) && DATABASE.test(workload);
 
-/** Each group takes the place of its worst row. @param {readonly TroubleRow[]} rows @returns {TroubleRow[][]} */
+/**
+ * Each group takes the place of its most urgent row. A row that raises no alert stays below all that do.
+ * @param {readonly TroubleRow[]} rows @returns {TroubleRow[][]}
+ */
 export function groupsByCause(rows) {
   /** @type {Map<unknown, TroubleRow[]>} */
   const groups = new Map();
   for (const row of rows) {
     const cause = sharedCauseOf(row);
-    const key = cause === null ? row : JSON.stringify([row.cluster, row.ended === undefined, cause]);
+    const section = [row.ended === undefined, row.urgency === 'none'];
+    const key = cause === null ? row : JSON.stringify([row.cluster, section, cause]);
     groups.set(key, [...(groups.get(key) ?? []), row]);
   }
   return [...groups.values()].map((group) =>
     group.sort((one, other) => Number(isExhaustedDatabase(other)) - Number(isExhaustedDatabase(one))),
   );
+}
+
+/** A database leads its group even if its clients are more urgent, so this says when they are. @param {readonly TroubleRow[]} group */
+export function othersLabelOf([first, ...others]) {
+  const critical = others.filter(({ urgency }) => urgency === 'critical').length;
+  const label = `and ${others.length} more with this cause`;
+  return critical > 0 && first?.urgency !== 'critical' ? `${label} (${critical} critical)` : label;
 }

@@ -1,7 +1,7 @@
 // The list of the workloads in trouble, and the chart's marks. The loggers decide the rows, so dlog and MCP show the same.
 
 import { inOrder } from '../display/line.js';
-import { groupsByCause } from '../display/trouble-groups.js';
+import { groupsByCause, othersLabelOf, urgencyLabelOf } from '../display/trouble-groups.js';
 import { loggerNow, messageOf } from './api.js';
 import { shortenedLine } from './cells.js';
 import { isCaveat } from './coverage.js';
@@ -28,6 +28,7 @@ const SOURCE_WORD =
 const LEAD_MS = 15 * 60_000;
 /** So many workloads with the same cause share one row, until the user unfolds it. */
 const FOLDED_MIN = 3;
+const COLOURS = { critical: 'error', warning: 'warn', none: 'none' };
 
 /** @typedef {{ title: string, note: string, isComplete: boolean, rows: readonly TroubleRow[] }} List */
 /** @type {List} */
@@ -192,12 +193,11 @@ function hideButton(key, name, isHidden) {
 
 /** @param {readonly TroubleRow[]} group @param {boolean} isOpen */
 function foldButton(group, isOpen) {
-  const others = group.slice(1);
-  const title = others.map(nameOf).join('\n');
+  const title = group.slice(1).map(nameOf).join('\n');
   const button = element(
     'button',
     { type: 'button', className: 'link same', title, ariaExpanded: String(isOpen) },
-    `and ${count(others.length)} more with this cause`,
+    othersLabelOf(group),
   );
   button.addEventListener('click', () => {
     const at = [...list.children].findIndex((row) => row.contains(button));
@@ -223,9 +223,9 @@ function rowsOfGroup(group) {
 
 /** @param {TroubleRow} row @param {boolean} isHidden */
 function rowOf(row, isHidden) {
-  const { kind, problem, since, orEarlier, ended, rollout } = row;
+  const { kind, problem, since, orEarlier, ended, rollout, urgency, silentSince } = row;
   const name = nameOf(row) || '(no workload)';
-  const badge = ended !== undefined ? 'ended' : row.new ? 'new' : '';
+  const novelty = ended === undefined && row.new ? element('span', { className: 'new' }, 'new') : '';
   const start = `${orEarlier ? 'before ' : ''}${shortMoment(since)}`;
   const when = ended === undefined ? `since ${start}` : `${start} to ${shortMoment(ended)}`;
   const rolloutOf = (/** @type {number} */ time) =>
@@ -234,21 +234,32 @@ function rowOf(row, isHidden) {
       { className: 'rollout', title: `After the rollout of ${moment(time)}` },
       `rollout ${shortMoment(time)}`,
     );
-  const colour = isHidden || ended !== undefined ? 'none' : kind === 'silence' ? 'warn' : 'error';
+  const silenceOf = (/** @type {number} */ time) =>
+    element(
+      'span',
+      { className: 'no-data', title: 'Its collector sends nothing, so this is the last known state' },
+      `no data since ${shortMoment(time)}`,
+    );
   return element(
     'li',
     { className: isHidden ? 'known' : '' },
     element(
       'div',
-      { className: `${colour}-level` },
+      { className: `${isHidden ? 'none' : COLOURS[urgency]}-level` },
+      element(
+        'span',
+        { className: 'states' },
+        element('span', { className: 'urgency' }, urgencyLabelOf(row)),
+        novelty,
+      ),
       viewButton(`Show the lines of ${name}`, name, 'name', () => viewOf(row)),
-      badge && element('span', { className: `state ${badge}` }, badge),
     ),
     causeOf(row),
     element(
       'p',
       {},
       element('b', { className: kind, title: problem }, problem),
+      silentSince === undefined ? '' : silenceOf(silentSince),
       when,
       rollout === undefined ? '' : rolloutOf(rollout),
     ),

@@ -83,15 +83,17 @@ describe('what changed, on the page', () => {
     await assertAccessible(page);
   });
 
-  it('names each workload in trouble with its cause, crashed ones first, and leads to its lines', async (t) => {
+  it('names each workload in trouble with its cause, the most urgent first, and leads to its lines', async (t) => {
     const page = await open(t, 'q=namespace:broken');
     await has(page, '#trouble-title', ['4 workloads in trouble']);
-    await has(page, '#trouble .name', ['broken/resizer', 'broken/script', 'broken/cart', 'broken/mailer']);
+    await has(page, '#trouble .name', ['broken/resizer', 'broken/cart', 'broken/mailer', 'broken/script']);
+    await has(page, '#trouble .urgency', ['critical', 'warning', 'warning', 'no alert']);
+    await has(page, '#trouble .error-level .name', ['broken/resizer']);
     await has(page, '#trouble a', [
       'OOMKilled: Container app ran out of memory',
-      'sh: report: not found',
       `request failed: ${MARKUP}`,
       'Its last line: delivered',
+      'sh: report: not found',
     ]);
     await has(page, '#trouble .crash', ['2× ran out of memory', '1× exited with code 1']);
     await has(page, '#trouble li:has(.rollout) .name', ['broken/cart']);
@@ -161,6 +163,19 @@ describe('what changed, on the page', () => {
     await has(page, '#trouble .name', ['broken/mysql', 'broken/cart', 'broken/orders', 'broken/resizer']);
     await page.keyboard.press('Enter');
     await has(page, '#trouble .name', ['broken/mysql', 'broken/resizer']);
+  });
+
+  it('says that a row shows the last known state', async (t) => {
+    const page = await open(t, 'q=served&zone=utc');
+    await page.route('**/search/trouble?*', async (route) => {
+      const json = await (await route.fetch()).json();
+      json.trouble[0].silentSince = Date.UTC(2026, 0, 2, 12, 4);
+      await route.fulfill({ json });
+    });
+    await search(page, 'namespace:broken');
+    await has(page, '#trouble li:has(.no-data) .name', ['broken/resizer']);
+    assert.match(await page.locator('#trouble .no-data').innerText(), /^no data since .* 12:04$/);
+    await assertAccessible(page);
   });
 
   it('does not look healthy when the answer is incomplete or fails', async (t) => {

@@ -1,7 +1,7 @@
 // dlog trouble: the workloads that are broken, and why. The loggers decide the rows, so the page and MCP show the same.
 import type { SearchPattern, SearchTrouble, TroubleRow } from '../../client/index.ts';
 import { TROUBLE_PARAMETERS } from '../../contract/trouble.ts';
-import { groupsByCause, wordingOf } from '../../display/trouble-groups.js';
+import { groupsByCause, othersLabelOf, urgencyLabelOf, wordingOf } from '../../display/trouble-groups.js';
 import { wholeNumber } from '../../lib/option-values.ts';
 import { grouped } from '../../lib/text.ts';
 import type { Invocation } from '../context.ts';
@@ -21,7 +21,7 @@ const listCommand = (dlog: Parent) =>
   withMatchOptions(dlog.command('trouble'))
     .summary('list failing workloads and their causes')
     .description(
-      'Lists each workload that crashes, cannot start, responds with 5xx, keeps logging errors or has stopped logging, together with the cause. The most severe problems come first. --since (default: 1h) determines only which problems count as new, and how long a resolved problem stays in the list. A query can only select workloads. Connects with --kube unless you give a URL. Without a kubeconfig, connects to the logger on this machine.',
+      'Lists each workload that crashes, cannot start, responds with 5xx, keeps logging errors or has stopped logging, together with the cause. Each row shows its urgency (critical, warning, no alert or ended), and the most urgent rows come first. --since (default: 1h) determines only which problems count as new, and how long a resolved problem stays in the list. A query can only select workloads. Connects with --kube unless you give a URL. Without a kubeconfig, connects to the logger on this machine.',
     )
     // dlog itself parses these two.
     .option(
@@ -100,14 +100,16 @@ export const nameOf = ({
   [cluster, namespace, workload].filter(Boolean).join('/');
 
 function headingOf(row: TroubleRow): string {
-  const { problem, since, orEarlier, ended, rollout } = row;
+  const { problem, since, orEarlier, ended, rollout, silentSince } = row;
   const heading = [
     nameOf(row) || '(no workload)',
-    ended !== undefined ? '[ended]' : row.new && '[new]',
+    `[${urgencyLabelOf(row)}]`,
+    ended === undefined && row.new && '[new]',
     problem,
     `since ${secondOf(since)}${orEarlier ? ' or earlier' : ''}`,
     ended !== undefined && `until ${secondOf(ended)}`,
     rollout !== undefined && `after the rollout of ${secondOf(rollout)}`,
+    silentSince !== undefined && `(last known state: no data since ${secondOf(silentSince)})`,
   ];
   return heading.filter(Boolean).join('  ');
 }
@@ -122,11 +124,12 @@ function linesOf(row: TroubleRow, placeOf?: PlaceOf, withCause = true): string[]
 }
 
 /** The other workloads are indented below the first. Each wording of their cause is shown once. */
-function groupLinesOf([first, ...others]: readonly TroubleRow[], placeOf?: PlaceOf): string[] {
+function groupLinesOf(group: readonly TroubleRow[], placeOf?: PlaceOf): string[] {
+  const [first, ...others] = group;
   if (first === undefined) return [];
   const lines = linesOf(first, placeOf);
   const wordings = new Set([wordingOf(first)]);
-  if (others.length > 0) lines.push(`  and ${grouped(others.length)} more with this cause:`);
+  if (others.length > 0) lines.push(`  ${othersLabelOf(group)}:`);
   for (const row of others) {
     lines.push(...linesOf(row, placeOf, !wordings.has(wordingOf(row))).map((text) => `    ${text}`));
     wordings.add(wordingOf(row));

@@ -49,7 +49,7 @@ const CONTEXT = z.strictObject({ place: PLACE, before: count(0, 34, 10), after: 
 export const TOOLS: Readonly<Record<string, Tool>> = {
   trouble: {
     description:
-      'Start here, without arguments. Lists each workload that is broken, the worst first: what is wrong, since when, its cause, a query for the tool search, and a place for the tool context.',
+      'Start here, without arguments. Lists each workload that is broken, the most urgent first: its urgency, what is wrong, since when, its cause, a query for the tool search, and a place for the tool context.',
     input: SCOPE.extend({
       query: text('Only terms that select workloads, such as workload:=cart'),
       since: text('Also lists the trouble that has ended since this age or time; by default 1h'),

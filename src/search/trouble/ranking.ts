@@ -1,8 +1,10 @@
-// The order of the rows. When a database fails, so do all who call it, and their errors name it. Such a workload comes first.
-import { TROUBLE_KINDS } from '../../contract/trouble.ts';
+// The order of the rows: the most urgent first. When a database fails, so do all who call it, and their errors name it. Such a workload
+// comes first among the rows of its own urgency, and no higher, so that `limit` never cuts a more urgent row in its favour.
+import { TROUBLE_KINDS, URGENCIES } from '../../contract/trouble.ts';
 import { compareTexts } from '../aggregate/aggregator.ts';
 import type { Identity } from './counter.ts';
 import type { Finding } from './rule.ts';
+import { urgencyOf } from './urgency.ts';
 import { selectorOf } from './workloads.ts';
 
 /**
@@ -14,6 +16,9 @@ const HOSTS =
 
 export const rankOf = ({ kind, ended }: Finding): number =>
   TROUBLE_KINDS.indexOf(kind) + (ended === undefined ? 0 : TROUBLE_KINDS.length);
+
+const urgencyRankOf = (finding: Finding): number =>
+  finding.ended === undefined ? URGENCIES.indexOf(urgencyOf(finding)) : -1;
 
 const keyOf = (...names: (string | null | undefined)[]): string => JSON.stringify(names);
 
@@ -43,6 +48,7 @@ export function ranked<Key extends Identity, Value extends Finding>(
   }
   return [...found].sort(
     ([one, ofOne], [other, ofOther]) =>
+      urgencyRankOf(ofOther) - urgencyRankOf(ofOne) ||
       (callers.get(other) ?? 0) - (callers.get(one) ?? 0) ||
       rankOf(ofOne) - rankOf(ofOther) ||
       ofOther.severity - ofOne.severity ||

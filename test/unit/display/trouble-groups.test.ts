@@ -5,6 +5,7 @@ import { groupsByCause } from '../../../src/display/trouble-groups.js';
 
 const rowOf = (workload: string, cause?: string, more = {}) => ({
   ...{ namespace: 'shop', workload, kind: 'errors', problem: '9 errors', since: 0, query: workload },
+  urgency: 'warning',
   cause,
   ...more,
 });
@@ -28,6 +29,8 @@ test('causes are the same by their wording or their address', () => {
     ['Error 1045 (28000)', 'Error 1146 (28000)', 2],
     ['exit status 1', 'exit status 137', 2],
     ['no licence', 'no licence', 2, { ended: 1 }],
+    ['no licence', 'no licence', 2, { urgency: 'none' }],
+    ['no licence', 'no licence', 1, { urgency: 'critical' }],
     ['no licence', 'no licence', 2, { cluster: 'west' }],
     ['It printed nothing before it ended.', 'It printed nothing before it ended.', 2],
     [undefined, undefined, 2],
@@ -35,37 +38,59 @@ test('causes are the same by their wording or their address', () => {
     assert.equal(groupsByCause([rowOf('a', one), rowOf('b', other, more)]).length, groups, one);
 });
 
-function printed(isScreen: boolean): string[] {
+function printed(isScreen: boolean, trouble = ROWS): string[] {
   let output = '';
   const terminal = { isScreen, out: (text) => (output += text), note: () => {} };
-  printTrouble({ invocation: { podNamespaces: [] }, terminal }, { trouble: ROWS });
+  printTrouble({ invocation: { podNamespaces: [] }, terminal }, { trouble });
   return output
-    .replace(/ {2}since .*/g, '')
+    .replace(/ {2}since [-\d]+ [:\d]+/g, '')
     .trimEnd()
     .split('\n');
 }
 
 test('a terminal gets a database with its clients, and a pipe the plain order', () => {
   assert.deepEqual(printed(true), [
-    'shop/mysql  9 errors',
+    'shop/mysql  [warning]  9 errors',
     '  cause  [Warning] Too many connections',
     '  query  mysql',
     '  and 2 more with this cause:',
-    '    shop/cart  9 errors',
+    '    shop/cart  [warning]  9 errors',
     '      cause  java.sql.SQLNonTransientConnectionException: Too many connections',
     '      query  cart',
-    '    shop/orders  9 errors',
+    '    shop/orders  [warning]  9 errors',
     '      query  orders',
-    'shop/pricing  9 errors',
+    'shop/pricing  [warning]  9 errors',
     "  cause  KeyError: 'CHF'",
     '  query  pricing',
   ]);
   assert.deepEqual(
     printed(false),
     ROWS.flatMap(({ workload, cause }) => [
-      `shop/${workload}  9 errors`,
+      `shop/${workload}  [warning]  9 errors`,
       `  cause  ${cause}`,
       `  query  ${workload}`,
     ]),
+  );
+});
+
+test('each row says how urgent it is, and whether its data is stale', () => {
+  const [silentSince, ended] = [new Date(2026, 0, 2, 12, 4).getTime(), new Date(2026, 0, 2, 11).getTime()];
+  const rows = [
+    rowOf('cart', 'Too many connections', { urgency: 'critical', new: true }),
+    rowOf('mysql', 'Too many connections'),
+    rowOf('edge', 'no licence', { silentSince }),
+    rowOf('orders', 'Too many connections', { urgency: 'none' }),
+    rowOf('mailer', 'no licence', { urgency: 'none', new: true, ended }),
+  ];
+  assert.deepEqual(
+    printed(true, rows).filter((text) => !/^ +(?:cause|query) /.test(text)),
+    [
+      'shop/mysql  [warning]  9 errors',
+      '  and 1 more with this cause (1 critical):',
+      '    shop/cart  [critical]  [new]  9 errors',
+      'shop/edge  [warning]  9 errors  (last known state: no data since 2026-01-02 12:04:00)',
+      'shop/orders  [no alert]  9 errors',
+      'shop/mailer  [ended]  9 errors  until 2026-01-02 11:00:00',
+    ],
   );
 });

@@ -264,7 +264,7 @@ describe('the cause of 5xx', () => {
 });
 
 describe('the rows', () => {
-  it('begin with the workload that the errors of others name', async () => {
+  it('of one urgency begin with the workload that the errors of others name', async () => {
     const rows = await rowsOf([
       looping(app('cart'), 600, 0, 'ERROR the server "store-rw" has no free connection for /api/cart'),
       looping(
@@ -277,7 +277,7 @@ describe('the rows', () => {
     ]);
     assert.deepEqual(
       rows.map(({ workload }) => workload),
-      ['store', 'report', 'cart', 'api', 'server'],
+      ['report', 'cart', 'store', 'api', 'server'],
     );
   });
 
