@@ -199,13 +199,20 @@ export function cutAlertOf(description: string, wording: Wording): Content {
   return contentOf(labels, texts, linkTo({}, wording), wording);
 }
 
-export function searchAlertOf({ name, severity }: Search, match: Match, wording: Wording): Content {
+export function searchAlertOf(
+  { name, severity }: Search,
+  match: Match,
+  wording: Wording,
+  nowMs: number,
+): Content {
   const { names, count, firstMs, lastMs, query, newest } = match;
   const labels = { alertname: name, ...namesOf(names), kind: SEARCH_KIND, severity };
   const lines =
     count === 1 ? 'a line that matches' : `${grouped(count)} lines within five minutes that match`;
   const texts = {
-    summary: clipped(oneLine(`${nameOf(names)} logged ${lines} ${name}`)),
+    summary: clipped(
+      oneLine(`${nameOf(names)} logged ${lines} ${name}, most recently at ${clockOf(lastMs - 1, nowMs)}`),
+    ),
     ...causeOf(newest?.text, newest?.remote, wording),
   };
   const view = { q: query, since: new Date(firstMs).toISOString(), until: new Date(lastMs).toISOString() };

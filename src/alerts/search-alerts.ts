@@ -11,8 +11,9 @@ import {
   searchAlertOf,
   type Wording,
 } from './alert.ts';
+import { WINDOW_MS } from './counts.ts';
 import { endedAt, firingAt, isExpired, ROUNDS } from './ledger.ts';
-import { type Found, WINDOW_MS, WORKLOADS_MAX } from './matches.ts';
+import { type Found, WORKLOADS_MAX } from './matches.ts';
 
 /** For each search: its workloads, its pods without a workload, and the alert about its failure. */
 const ALERTS_MAX = 2 * WORKLOADS_MAX + 1;
@@ -83,13 +84,13 @@ export class SearchAlerts {
   }
 
   /** `failure` is as for `hold`. */
-  update(search: Search, { matches, gap }: Found, failure: string | null, nowMs: number): void {
+  update(search: Search, { matches, gap, isPending }: Found, failure: string | null, nowMs: number): void {
     const own = this.#of(search);
-    const contents = matches.map((match) => searchAlertOf(search, match, this.#wording));
+    const contents = matches.map((match) => searchAlertOf(search, match, this.#wording, nowMs));
     for (const content of contents) this.#fire(own, content, nowMs);
     const recovering = this.#recovering.get(search.name) ?? -1;
     this.#recovering.set(search.name, Math.max(recovering - 1, -1));
-    if (gap !== null || recovering > 0) {
+    if (gap !== null || isPending || recovering > 0) {
       this.#keep(search, failure, nowMs);
       return;
     }

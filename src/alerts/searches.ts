@@ -19,6 +19,8 @@ interface Entry {
   isBusy: boolean;
   isSuspect: boolean;
   failures: number;
+  /** No run has covered the lines that were stored from then on. */
+  unsearchedMs: number;
 }
 
 /** Runs up to `limit` tasks at a time, in their order. */
@@ -49,7 +51,8 @@ export class Searches {
   loggersWork = true;
 
   constructor(all: readonly Matches[], alerts: SearchAlerts, journal: Journal, metrics: SenderMetrics) {
-    this.#entries = all.map((matches) => ({ matches, isBusy: false, isSuspect: false, failures: 0 }));
+    const idle = { isBusy: false, isSuspect: false, failures: 0, unsearchedMs: Date.now() };
+    this.#entries = all.map((matches) => ({ matches, ...idle }));
     this.#alerts = alerts;
     this.#journal = journal;
     this.#metrics = metrics;
@@ -69,16 +72,18 @@ export class Searches {
     const { matches } = entry;
     const { search } = matches;
     const startMs = performance.now();
+    const nowMs = Date.now();
     let problem: string | null;
     let state = 'works';
     try {
-      const found = await matches.find(Date.now());
+      const found = await matches.find(nowMs, entry.unsearchedMs);
       if (found.matches.length === 0 && this.#alerts.hasAlerts(search)) await matches.requireReadable();
       const { unknownFields = [] } = found;
       this.#metrics.searchUnknownFields.labels(search.name).set(unknownFields.length);
       if (unknownFields.length > 0)
         state = `runs, but may never match as intended. ${unknownFields.join(' ')}`;
       problem = found.gap;
+      if (problem === null && !found.isPending) entry.unsearchedMs = nowMs;
       entry.failures = problem === null ? 0 : entry.failures + 1;
       this.#alerts.update(search, found, entry.failures >= FAILURES_MIN ? problem : null, Date.now());
     } catch (error) {
@@ -90,6 +95,8 @@ export class Searches {
       const reason = code === 'invalid-query' ? problem : code;
       this.#alerts.hold(search, isOwnFault || entry.failures >= FAILURES_MIN ? reason : null, Date.now());
     }
+    // A search that fails by its own fault must not get ever more lines to search.
+    if (entry.failures >= FAILURES_MIN) entry.unsearchedMs = nowMs;
     entry.isSuspect = entry.failures > 0 || (this.loggersWork && performance.now() - startMs > SLOW_MS);
     entry.isBusy = false;
     this.#metrics.searchWorking.labels(search.name).set(bit(problem === null));

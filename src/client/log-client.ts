@@ -42,6 +42,7 @@ import {
   type SearchOptions,
   type SearchPage,
   searchPages,
+  timeOf,
 } from './search.ts';
 import { type ClientOptions, inPartition, pathOfTopic } from './settings.ts';
 import {
@@ -259,7 +260,10 @@ export class LogClient implements AsyncDisposable {
   searchStats(options: StatsOptions = {}): Promise<SearchStats> {
     const { by, field, distinct, share, percentiles, sort, limit, buckets } = options;
     const parameters = { by, field, distinct, share, percentiles, sort, limit, buckets };
-    return tally(this.connection, 'stats', options, parameters);
+    return tally(this.connection, 'stats', options, {
+      ...parameters,
+      storedSince: timeOf(options.storedSince),
+    });
   }
 
   /** Returns the fields of the matches of a query, with their most frequent values. */

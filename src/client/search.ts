@@ -136,6 +136,9 @@ const END = { ...PROGRESS, complete: flag, cursor: nullable(isString), follow: i
 const FOUND = { partition: whole, time: whole, message: isString };
 const CONTEXT_END = { source: Array.isArray, complete: flag };
 
+export const timeOf = (time?: SearchTime): string | undefined =>
+  time === undefined || typeof time === 'string' ? time : new Date(time).toISOString();
+
 /** A list in `more` is sent with commas. */
 export function pathOf(
   topicPath: string,
@@ -143,8 +146,6 @@ export function pathOf(
   { query, since, until, topics, linearizable }: MatchOptions,
   more: object,
 ): string {
-  const timeOf = (time?: SearchTime) =>
-    time === undefined || typeof time === 'string' ? time : new Date(time).toISOString();
   const given = Object.entries({
     q: query,
     since: timeOf(since),

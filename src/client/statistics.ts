@@ -4,7 +4,7 @@ import { flag, listOf, object, oneOf, whole } from '../lib/shapes.ts';
 import { objectOf } from './answers.ts';
 import type { Call } from './attempt.ts';
 import type { Connection } from './connection.ts';
-import { type MatchOptions, OVERRUN_MS, PROGRESS, pathOf, SEARCH_MS } from './search.ts';
+import { type MatchOptions, OVERRUN_MS, PROGRESS, pathOf, SEARCH_MS, type SearchTime } from './search.ts';
 
 export interface TallyOptions extends MatchOptions {
   /** After this, the answer covers only the newest records, and is not `complete`. 30 s by default and at most. */
@@ -28,6 +28,8 @@ export interface ValuesOptions extends TallyOptions {
 }
 
 export interface StatsOptions extends TallyOptions {
+  /** Counts only the records that were stored at this time or later. Needs loggers of 0.12.0. */
+  readonly storedSince?: SearchTime | undefined;
   /** The fields to group by. */
   readonly by?: readonly string[] | undefined;
   /** The field to measure. */

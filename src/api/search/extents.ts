@@ -64,7 +64,7 @@ export function committedIn(scope: Scope, given: Positions | null = null, only?:
 
 /** Rejects with LoggerError: not-ready, unknown-topic, offset-out-of-range. */
 export async function extentsOf(scope: Scope, parsed: ParsedSearch, bounds: TimeBounds): Promise<Extents> {
-  const { isBackward, sinceMs, positions } = parsed;
+  const { isBackward, sinceMs, storedSinceMs, positions } = parsed;
   await requireAllReached(scope, positions);
   const committed = committedIn(scope, positions, parsed.partition);
   const order = orderOf(parsed);
@@ -91,6 +91,8 @@ export async function extentsOf(scope: Scope, parsed: ParsedSearch, bounds: Time
       else extent.high = offset;
     }
     if (isTooOld) extent.low = Math.max(extent.low, extent.high);
+    else if (storedSinceMs !== undefined)
+      extent.low = Math.max(extent.low, await firstStoredAt(scope, extent, storedSinceMs));
     // This spares the bucket. What is on the volume gets an index.
     else if (skipsToPeriod && extent.low < partition.localFirst)
       extent.low = Math.max(extent.low, await offsetAt(scope, extent, sinceMs - AHEAD_MS_MAX));
@@ -105,6 +107,18 @@ function knownOffsetOf(point: Exclude<ResumePoint, { at: 'log-time' }>, { low, c
 
 const offsetAt = (scope: Scope, { topic, partition }: Extent, logMs: number): Promise<number> =>
   partition.offsetAt(logMs).catch(unlessVanished(scope, topic));
+
+/** The last result of `firstStoredAt`. The searches of an alert sender ask for the same time, and each partition takes a read. */
+const firstStored = new WeakMap<PartitionLog, { readonly logMs: number; readonly offset: number }>();
+
+async function firstStoredAt(scope: Scope, extent: Extent, logMs: number): Promise<number> {
+  const { partition, commit, lastMs } = extent;
+  if (lastMs < logMs) return commit;
+  const known = firstStored.get(partition);
+  const offset = known?.logMs === logMs ? known.offset : await offsetAt(scope, extent, logMs);
+  if (offset < commit) firstStored.set(partition, { logMs, offset });
+  return Math.min(offset, commit);
+}
 
 const unlessVanished = (scope: Scope, topic: ServedTopic) => (error: unknown) => {
   if (error instanceof LoggerError && error.code === 'unknown-topic' && mayVanish(scope, topic)) return 0;

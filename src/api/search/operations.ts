@@ -166,6 +166,12 @@ export const STATS = {
   ...READING,
   parameters: [
     ...COMMON,
+    parameter(
+      'query',
+      'storedSince',
+      'Only records that were stored at this time or later. Written like `since`',
+      TEXT,
+    ),
     parameter('query', 'by', 'The fields to group by', { ...LIST, maxItems: 5 }),
     parameter('query', 'field', 'The field to measure, such as duration', TEXT),
     parameter('query', 'distinct', 'Count the different values of this field, such as user', TEXT),

@@ -54,7 +54,8 @@ export async function hintsOf(
     : hasDoubts ||
       doubts.unseen?.some((name) => !KNOWN_NAMES.includes(name)) ||
       mayMissRelatedLines(parsed.query);
-  if (!isNeeded) return {};
+  // The records that were stored lately are too few to judge the query.
+  if (!isNeeded || parsed.storedSinceMs !== undefined) return {};
   // After a cursor, earlier pages may have had matches.
   if (parsed.positions !== null || parsed.timeoutMs === 0 || signal.aborted) return {};
   try {

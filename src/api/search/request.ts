@@ -35,6 +35,8 @@ export interface ParsedSearch extends Period {
   readonly positions: Positions | null;
   /** The only partition to search. */
   readonly partition?: number | undefined;
+  /** Leaves out the records with an earlier log time. */
+  readonly storedSinceMs?: number | undefined;
   readonly timeoutMs: number;
   /** See deadlines.ts. */
   readonly indexWaitMs?: number;
@@ -74,14 +76,15 @@ const POINTS_MAX = 10_000;
 /** The first line of a source has no lines before it, and only the whole log shows that. */
 const CONTEXT_MS = 5000;
 
+function msOf(name: string, text: string, nowMs: number): number {
+  const moment = parseMoment(text, { nowMs, zone: 'utc' });
+  if ('problem' in moment) throw invalid(`${name} is ${JSON.stringify(text)}: ${moment.problem}`);
+  return moment.ms;
+}
+
 function periodOf({ since, until }: Query<'since' | 'until'>, nowMs: number): Period {
-  const msOf = (name: string, text: string): number => {
-    const moment = parseMoment(text, { nowMs, zone: 'utc' });
-    if ('problem' in moment) throw invalid(`${name} is ${JSON.stringify(text)}: ${moment.problem}`);
-    return moment.ms;
-  };
-  const sinceMs = since === undefined ? 0 : msOf('since', since);
-  const untilMs = until === undefined ? Number.POSITIVE_INFINITY : msOf('until', until);
+  const sinceMs = since === undefined ? 0 : msOf('since', since, nowMs);
+  const untilMs = until === undefined ? Number.POSITIVE_INFINITY : msOf('until', until, nowMs);
   if (untilMs < sinceMs) throw invalid('until is before since');
   return { sinceMs, untilMs };
 }
@@ -351,5 +354,10 @@ export function statsRequestOf(request: FastifyRequest, maxMs: number): ParsedSe
   const by = fieldsOf('by', query.by);
   const timing = query.buckets === undefined ? null : timingOf(query, common);
   requireFewPoints(by.length === 0 ? 1 : limit, 'buckets', timing?.buckets ?? 1);
-  return { ...common, output: { kind: 'stats', by, field, distinct, share, percents, sort, limit, timing } };
+  const { storedSince } = query;
+  return {
+    ...common,
+    storedSinceMs: storedSince === undefined ? undefined : msOf('storedSince', storedSince, Date.now()),
+    output: { kind: 'stats', by, field, distinct, share, percents, sort, limit, timing },
+  };
 }

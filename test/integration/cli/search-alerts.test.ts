@@ -42,7 +42,7 @@ test('each workload that reaches the threshold within five minutes gets one aler
     declines(declines(story('cart'), 300, 200).starts(100), 30).writes(5, 'card accepted'),
     declines(story('late'), 780, 700, 485),
     declines(story('slow'), 500, 340, 180, 20),
-    declines(story('old'), 960, 950, 940),
+    declines(story('old'), 86_460, 86_450, 86_440),
     declines(story('cart', { namespace: 'bank' }), 30, 20, 10),
     bare,
   ]);
@@ -51,7 +51,10 @@ test('each workload that reaches the threshold within five minutes gets one aler
   const { labels, annotations } = alerts.find((one) => one.labels.workload === 'cart');
   const names = { cluster: 'east', namespace: 'shop', workload: 'cart' };
   assert.deepEqual(labels, { alertname: 'Declined', ...names, kind: 'search', severity: 'warning' });
-  assert.equal(annotations.summary, 'east/shop/cart logged 3 lines within five minutes that match Declined');
+  assert.match(
+    annotations.summary,
+    /^east\/shop\/cart logged 3 lines within five minutes that match Declined, most recently at [\d :-]+ UTC$/,
+  );
   assert.equal(annotations.cause, 'card declined 30 s ago');
   for (const alert of alerts) {
     const { topic, q, since, until } = viewIn(new URL(alert.annotations.link).search);

@@ -158,7 +158,8 @@ test('a search with an unknown field is reported, and still fires and resolves',
   let hints = [{ code: 'unknown-field', detail }];
   let groups = [{ by: [null, 'shop', 'cart'], count: 1, buckets: [{ time: 0, count: 1 }] }];
   const client = {
-    async searchStats({ query }) {
+    async searchStats({ query, storedSince }) {
+      if (storedSince !== undefined) return { complete: true, exact: true, groups: [], groupCount: 0 };
       if (query !== search.query) return { complete: true, exact: true, groups, groupCount: groups.length };
       if (hints === null) throw new Error('busy');
       return { hints };
