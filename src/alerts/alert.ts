@@ -109,10 +109,14 @@ const nameOf = ({ cluster, namespace, workload }: Names): string =>
 
 function summaryOf(row: Row, nowMs: number): string {
   const name = nameOf(row.isOnlyCluster ? { ...row, cluster: undefined } : row);
-  const when =
+  const began =
     row.rollout === undefined
       ? `since ${clockOf(row.since, nowMs)}${row.orEarlier ? ' or earlier' : ''}`
       : `since the rollout at ${clockOf(row.rollout, nowMs)}`;
+  const when =
+    row.silentSince === undefined
+      ? began
+      : `${began}; its collector has been silent since ${clockOf(row.silentSince, nowMs)}`;
   const crash =
     row.kind === 'crash' &&
     /^([\d,]+)× (?!lost)(.+?)( with code -?\d+|, the last time .+)?$/.exec(row.problem);

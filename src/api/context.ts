@@ -2,6 +2,7 @@
 
 import type { ServerResponse } from 'node:http';
 import type { Logger } from 'pino';
+import type { UnheardCluster } from '../contract/collectors.ts';
 import type { BackupMade, ErasurePlan, ErasureScope, ErasureState, Opening } from '../contract/index.ts';
 import type { ErrorCode } from '../errors.ts';
 import type { Searches } from '../search/index.ts';
@@ -52,6 +53,8 @@ export interface ApiContext {
   readonly version: string;
   readonly metricsText: () => Promise<{ contentType: string; body: string }>;
   readonly onKubeletProbe: (() => void) | undefined;
+  /** The collectors that the leader does not hear. A follower knows of none. */
+  readonly unheard: () => readonly UnheardCluster[];
   readonly catchUp: CatchUpThrottle;
   readonly chunks: Chunks;
   /** Event streams and long-polls. */
@@ -92,6 +95,8 @@ export interface Sample {
   remoteNode?: string;
   /** The nodes of that cluster that have a collector, if the request was their list. */
   remoteNodes?: readonly string[];
+  /** What the request is, if it comes from a pod for Events. */
+  watcher?: 'events' | 'heartbeat';
 }
 
 declare module 'fastify' {

@@ -8,7 +8,7 @@
 // - problems.ts turns every error into an answer, by the table in src/errors.ts.
 
 export type { ApiLimits } from './bounds.ts';
-export type { ApiMetrics, AppendCode } from './context.ts';
+export type { ApiMetrics, AppendCode, Sample } from './context.ts';
 export { chunkOf, LINES } from './reading/rows.ts';
 export type { Access } from './request/access.ts';
 export { knownHosts } from './request/head.ts';

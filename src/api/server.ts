@@ -47,6 +47,7 @@ export interface ApiOptions {
   readonly log: Logger;
   readonly metrics: ApiMetrics;
   readonly onKubeletProbe?: () => void;
+  readonly unheard?: ApiContext['unheard'];
   readonly metricsText: () => Promise<{ contentType: string; body: string }>;
   readonly version: string;
   /** Null lets everyone call everything. */
@@ -152,6 +153,7 @@ function contextOf(options: ApiOptions): ApiContext {
     hosts: options.hosts ?? null,
     metricsText,
     onKubeletProbe: options.onKubeletProbe,
+    unheard: options.unheard ?? (() => []),
     forwarder: new Forwarder(options.leaderTrust ?? (() => null)),
     senders: new Senders(),
     onOversized: (format, count) => metrics.onOversized?.(format, count),

@@ -1,5 +1,8 @@
 // Tells the central install which nodes of this remote cluster have a collector pod, so that it can report those that send nothing.
+// The list is also this pod's heartbeat. The loggers list their own cluster's nodes themselves, and get only the heartbeat.
 import type { V1Pod } from '@kubernetes/client-node';
+import { WATCHER_HEARTBEAT } from '../contract/collectors.ts';
+import { remoteTopicOf } from '../contract/rbac.ts';
 import type { News } from '../kubernetes/index.ts';
 import { REMOTE_NODES_MAX } from '../limits.ts';
 import { encodeRequests, encodeResource } from '../shipping/otlp.ts';
@@ -43,7 +46,8 @@ export class CollectedNodes {
   /** Makes one attempt, since the next list follows soon. */
   async send(): Promise<void> {
     const { topics, clusterName } = this.#settings;
-    const nodes = [...new Set(Array.from(this.#pods.values(), ({ node }) => node))]
+    const isRemote = topics[0].name === remoteTopicOf(clusterName);
+    const nodes = [...new Set(Array.from(isRemote ? this.#pods.values() : [], ({ node }) => node))]
       .sort()
       .slice(0, REMOTE_NODES_MAX);
     // The heartbeat's mark keeps the records out of the log if a proxy removes the query. A request needs one record.
@@ -52,7 +56,9 @@ export class CollectedNodes {
       return { resource, attributes: [], seconds: 0, nanos: 0, text: '' };
     });
     const [request] = encodeRequests(entries, Date.now());
-    const address = { topic: topics[0].header, sender: `${clusterName}/events`, query: '?nodes=true' };
+    const address = isRemote
+      ? { topic: topics[0].header, sender: `${clusterName}/events`, query: '?nodes=true' }
+      : { topic: topics[0].header, sender: clusterName + WATCHER_HEARTBEAT };
     if (request) await this.#sender.sendOnce(address, request);
   }
 

@@ -1,5 +1,6 @@
 // Builds a logger from its parts, and connects them. `build` shows their order: pod label, log, cluster (cluster.ts), service, reactions
 // to the role (src/leadership), and the two front doors.
+
 import { totalmem } from 'node:os';
 import pino from 'pino';
 import { type Access, type ApiMetrics, createApi, knownHosts } from '../api/index.ts';
@@ -39,6 +40,7 @@ import { type DataDirectory, openDataDirectory } from './data-directory.ts';
 import { isDeclared } from './declared-topics.ts';
 import { Eraser } from './erasure.ts';
 import { budgetsCheck, keptCheck } from './health/checks.ts';
+import { Collectors } from './health/collectors.ts';
 import { nodesCheck, remoteNodesCheck } from './health/nodes.ts';
 import { HealthWatch } from './health/watch.ts';
 import { kafkaProblems, kafkaWarnings, serveKafka } from './kafka.ts';
@@ -375,15 +377,34 @@ async function serve(
   );
   const remoteNodes = remoteNodesCheck(leads, realClock.now);
   context.health.add(nodes, remoteNodes);
+  const collectors = new Collectors({
+    epoch: () => (replicated.role.kind === 'leader' ? replicated.role.epoch : null),
+    clusters: () => [...(config.collectedNodes === '' ? [] : [null]), ...(access?.tokens().clusters ?? [])],
+    localNodes: () => nodes.silences().map(([name]) => name),
+    dateMs: Date.now,
+  });
+  storage.runner.start({
+    name: 'The list of collectors',
+    everyMs: 1000,
+    work: async () => collectors.refresh(),
+  });
   const remoteHeardMs = new Map<string, number>();
-  const hear: ApiMetrics['onAppend'] = ({ node, cluster: remote, remoteNode, remoteNodes: listed }) => {
+  const hear: ApiMetrics['onAppend'] = (sample) => {
+    const { node, cluster: remote, remoteNode, remoteNodes: listed } = sample;
+    collectors.hear(sample);
     if (node) nodes.hear(node);
     if (remote && listed) return remoteNodes.list(remote, listed);
     if (remote) remoteHeardMs.set(remote, Date.now());
     if (remote && remoteNode) remoteNodes.hear(remote, remoteNode);
   };
   const onKubeletProbe = (): void => cluster.routing.probed();
-  const api = apiOf(context, { onKubeletProbe, service, searches, backups, eraser, audit }, access, hear);
+  const unheard = () => collectors.unheard();
+  const api = apiOf(
+    context,
+    { onKubeletProbe, unheard, service, searches, backups, eraser, audit },
+    access,
+    hear,
+  );
   createGauges(instruments, {
     log: opened.log,
     replicated,
@@ -444,6 +465,7 @@ function apiOf(
     readonly eraser: Eraser;
     readonly audit: Audit;
     readonly onKubeletProbe: () => void;
+    readonly unheard: Collectors['unheard'];
   },
   access: Access | null,
   hear: ApiMetrics['onAppend'],

@@ -90,6 +90,7 @@ export async function startApi(
     leaderTrust?: () => string;
     port?: number;
     hosts?: readonly string[];
+    unheard?: Parameters<typeof createApi>[0]['unheard'];
     /** Replaces a new, lone one. */
     logger?: TestLogger;
   } = {},
@@ -122,6 +123,7 @@ export async function startApi(
     },
     limits: { ...LIMITS, ...options.limits },
     hosts: options.hosts ?? null,
+    unheard: options.unheard,
     bounds: { timeoutCheckMs: 20, ...options.bounds },
     log: pino(
       { level: 'warn' },

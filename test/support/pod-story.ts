@@ -15,13 +15,15 @@ export class PodStory {
   readonly #endMs: number;
   readonly #kind: string;
   readonly #workload: Record<string, string>;
+  readonly #node: Record<string, string>;
   #version = 0;
   #run = 0;
 
-  constructor(name: string, endMs: number, { namespace = 'shop', kind = 'Deployment' } = {}) {
+  constructor(name: string, endMs: number, { namespace = 'shop', kind = 'Deployment', node = '' } = {}) {
     this.name = name;
     this.#endMs = endMs;
     this.#kind = kind;
+    this.#node = node ? { 'k8s.node.name': node } : {};
     this.#workload = { 'k8s.namespace.name': namespace, [`k8s.${kind.toLowerCase()}.name`]: name };
   }
 
@@ -31,7 +33,12 @@ export class PodStory {
 
   get #pod(): Record<string, string> {
     const name = this.#kind === 'StatefulSet' ? `${this.name}-0` : `${this.#replicaSet}-x7k2p`;
-    return { ...this.#workload, 'k8s.pod.name': name, 'k8s.pod.uid': `${this.name}-${this.#version}` };
+    return {
+      ...this.#workload,
+      ...this.#node,
+      'k8s.pod.name': name,
+      'k8s.pod.uid': `${this.name}-${this.#version}`,
+    };
   }
 
   get #container(): Record<string, string> {

@@ -1,6 +1,7 @@
 // The routes for log shippers: lines, and OTLP/HTTP (https://opentelemetry.io/docs/specs/otlp/#otlphttp). Any logger takes them.
 
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
+import { WATCHER_HEARTBEAT } from '../../contract/collectors.ts';
 import { JSON_TYPE, jsonOf, LINES_RESULT, type LinesResult, NDJSON } from '../../contract/index.ts';
 import { remoteTopicOf } from '../../contract/rbac.ts';
 import { CURABLE_STATUSES, type ErrorCode, LoggerError } from '../../errors.ts';
@@ -97,6 +98,9 @@ async function postLogs(
     request.sample.cluster = cluster;
     request.sample.remoteNode = String(headers['dlog-node'] ?? '');
   } else if (headers['dlog-node']) request.sample.node = String(headers['dlog-node']);
+  const sender = headers['dlog-sender']?.toString();
+  if (sender?.endsWith('/events')) request.sample.watcher = 'events';
+  if (sender?.endsWith(WATCHER_HEARTBEAT)) request.sample.watcher = 'heartbeat';
   function* readNodes(body: Buffer, router: Router): Steps<number> {
     request.sample.remoteNodes = yield* otlp.readNodes(encoding, body, router.main.recordBytes);
     return 0;
@@ -108,7 +112,7 @@ async function postLogs(
     producer: null,
     topic: isByNamespace ? topic.slice(0, -BY_NAMESPACE.length) : topic,
     isByNamespace,
-    sender: nodes ? undefined : headers['dlog-sender']?.toString(),
+    sender: nodes ? undefined : sender,
     partition: partitionOf('Dlog-Partition', headers['dlog-partition']?.toString()),
     read: nodes ? readNodes : (body, router) => otlp.readLogs(encoding, body, router, cluster),
     answer: (_stored, rejected, recordBytes) =>

@@ -62,6 +62,7 @@ export interface TroubleRequest extends ParsedSearch {
   readonly output: OutputOf<'trouble'>;
   /** The parameters that decide the answer, with ages as they were written. */
   readonly question: string;
+  readonly isPresent: boolean;
   readonly maxAgeMs: number;
 }
 
@@ -301,6 +302,9 @@ export function changesRequestOf(request: FastifyRequest, maxMs: number): Parsed
   return { ...common, sinceMs: compared.sinceMs, output: { kind: 'changes', limit, stepMs, compared } };
 }
 
+/** A client that gives its own time as `until` means the present. */
+const PRESENT_MS = 5000;
+
 export function troubleRequestOf(request: FastifyRequest, maxMs: number): TroubleRequest {
   const query = parametersOf(request, TROUBLE);
   const common = commonOf(query, maxMs);
@@ -313,6 +317,7 @@ export function troubleRequestOf(request: FastifyRequest, maxMs: number): Troubl
     ...common,
     sinceMs: Math.max(0, Math.min(sinceMs, untilMs - HISTORY_MS)),
     output: { kind: 'trouble', limit, period: { sinceMs, untilMs }, timeoutMs },
+    isPresent: untilMs > Date.now() - PRESENT_MS,
     question: JSON.stringify([common.query, query.since, query.until, limit, timeoutMs]),
     maxAgeMs: duration('maxAge', query.maxAge ?? '0', TROUBLE_PARAMETERS.maxAgeMs),
   };

@@ -2,7 +2,7 @@
 import { hash } from 'node:crypto';
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import { LRUCache } from 'lru-cache';
-import { podPlaceOf } from '../../contract/rbac.ts';
+import { isRemoteTopic, podPlaceOf, remoteTopicOf } from '../../contract/rbac.ts';
 import {
   atLeast,
   type SearchTrouble,
@@ -43,6 +43,20 @@ export async function answerKeyOf({ question }: TroubleRequest, scope: Scope): P
     return `${topicId} ${scope.sinceMsOf(name)} ${starts}`;
   });
   return hash('sha256', JSON.stringify([question, 'patterns' in scope, topics]));
+}
+
+/** The leader knows only which collectors are silent now, which says nothing about an earlier `until`. */
+function withUnheard(wanted: TroubleRequest, { topics }: Scope, { unheard }: ApiContext): TroubleRequest {
+  const all = wanted.isPresent ? unheard() : [];
+  if (all.length === 0) return wanted;
+  const byCluster = Map.groupBy(topics, ({ name }) =>
+    isRemoteTopic(name) ? podPlaceOf(name)?.shared : null,
+  );
+  const searched = all.flatMap((cluster) => {
+    const own = byCluster.get(cluster.remote && remoteTopicOf(cluster.remote));
+    return own ? { ...cluster, topicIds: own.map(({ topicId }) => topicId) } : [];
+  });
+  return { ...wanted, output: { ...wanted.output, unheard: searched } };
 }
 
 async function search(
@@ -117,7 +131,7 @@ export function troubleHandlerOf(context: ApiContext) {
       const answer = await unlessAborted(known.answer, left);
       if (answer !== null) return answer;
     }
-    const own = search(context, scope, wanted, left);
+    const own = search(context, scope, withUnheard(wanted, scope, context), left);
     const answer = own.then((found) => (left.aborted ? null : found)).catch(() => null);
     if (wanted.output.limit <= TROUBLE_PARAMETERS.limit.default)
       recent.set(key, { startMs: performance.now(), answer });

@@ -1,4 +1,5 @@
 // The data that crosses between the event loop and the search thread.
+import type { UnheardCluster } from '../../contract/collectors.ts';
 import type {
   ContextEnd,
   RankingEnd,
@@ -143,7 +144,13 @@ export type Output =
     }
   | { readonly kind: 'changes'; readonly limit: number; readonly stepMs: number; readonly compared: Compared }
   /** `period` is the one that was asked for, and has an end. The search also covers the day before that end. */
-  | { readonly kind: 'trouble'; readonly limit: number; readonly period: Period; readonly timeoutMs: number }
+  | {
+      readonly kind: 'trouble';
+      readonly limit: number;
+      readonly period: Period;
+      readonly timeoutMs: number;
+      readonly unheard?: readonly UnheardTopics[];
+    }
   | {
       readonly kind: 'stats';
       readonly by: readonly string[];
@@ -172,6 +179,11 @@ export interface TimedSpan {
 export type FoundTimes = Record<keyof TimedSpan | 'firstLogMs', number>;
 
 /** The offsets [low, high) of one partition. */
+export interface UnheardTopics extends UnheardCluster {
+  /** The searched topics that this cluster's collectors can write to. */
+  readonly topicIds: readonly string[];
+}
+
 export interface Range {
   readonly partition: PartitionState;
   /** Stands for the topic in cursors, and orders topics. Above 0. */

@@ -18,6 +18,7 @@ import { CutShort, Scans, type Sliced } from './scans.ts';
 import { silence } from './silence.ts';
 import { stuck } from './stuck.ts';
 import { HOUR_MS, MINUTE_MS, SECOND_MS, Timeline } from './timeline.ts';
+import { Silences } from './unheard.ts';
 import { failedUpstreams } from './upstreams.ts';
 import { isMoreUrgent, urgencyOf } from './urgency.ts';
 import { warnings } from './warnings.ts';
@@ -75,6 +76,11 @@ export class TroubleSearch implements Collector {
   readonly #scans: Scans;
   readonly #workloads: Workloads;
   readonly #census: Census;
+  readonly #silences: Silences;
+  /** Makes a search of these workloads at an earlier moment. */
+  readonly #earlier: (untilMs: number, workloads: readonly Workload[]) => TroubleSearch;
+  /** Set in such a search. */
+  readonly #only: readonly Workload[] | undefined;
   readonly #startMs = performance.now();
   readonly #work = this.#search();
   readonly #found = new Map<Workload, Found>();
@@ -90,12 +96,29 @@ export class TroubleSearch implements Collector {
     request: SearchRequest,
     output: OutputOf<'trouble'>,
     roomBytes: () => number,
+    only?: readonly Workload[],
   ) {
+    this.#only = only;
     this.#output = output;
     this.#timeline = new Timeline(output.period);
     this.#scans = new Scans(partitions, request);
     this.#workloads = new Workloads(this.#timeline, roomBytes, this.#scans.selectsCluster);
     this.#census = new Census(this.#scans, this.#timeline, this.#workloads);
+    this.#silences = new Silences(this.#scans, this.#timeline, this.#workloads, output.unheard ?? []);
+    this.#earlier = (untilMs, workloads) => {
+      const states = new Set(workloads.flatMap((one) => [...one.partitions]));
+      const own = partitions.filter(({ range }) => states.has(range.partition));
+      const period = { sinceMs: untilMs - TROUBLE_PARAMETERS.periodMs, untilMs };
+      const timeoutMs = this.#scans.deadlineMs - performance.now();
+      const leftBytes = (): number => roomBytes() - this.#workloads.sizeBytes;
+      return new TroubleSearch(
+        own,
+        request,
+        { ...output, period, timeoutMs, unheard: [] },
+        leftBytes,
+        workloads,
+      );
+    };
   }
 
   async next(isOver: () => boolean): Promise<Omit<Slice, 'readBytes'>> {
@@ -124,11 +147,12 @@ export class TroubleSearch implements Collector {
   async *#search(): Sliced<void> {
     yield* this.#step(DEADLINES.levels, this.#census.countLevels());
     this.#positions = this.#scans.positions;
-    this.#timeline.lagMs = Math.min(this.#quietMs, LAG_MS_MAX);
+    if (this.#only === undefined) this.#timeline.lagMs = Math.min(this.#quietMs, LAG_MS_MAX);
     // Lines that were not counted would look like silence.
     const knowsSilence = this.#gaps.size === 0 && !this.#workloads.hasOverflowed;
     yield* this.#step(DEADLINES.recent, this.#census.countRecent());
     yield* this.#step(DEADLINES.earlier, this.#census.countEarlier());
+    yield* this.#step(DEADLINES.earlier, this.#silences.survey());
     const suspects = yield* this.#suspects(knowsSilence);
     if (suspects.splice(TROUBLE_PARAMETERS.limit.max).length > 0 || this.#workloads.hasOverflowed)
       this.#gaps.add('there are too many workloads, so choose a namespace');
@@ -141,20 +165,35 @@ export class TroubleSearch implements Collector {
     }
     for (const { workload, suspicions } of slow)
       yield* this.#step(DEADLINES.lines, this.#examine(workload, suspicions));
+    if (this.#only !== undefined) return;
+    yield* this.#step(DEADLINES.lines, this.#silences.hold(this.#found, this.#foundAt.bind(this)));
     yield* this.#step(DEADLINES.lines, this.#census.countMarks());
+  }
+
+  async *#foundAt(untilMs: number, workloads: readonly Workload[]): Sliced<Map<Workload, Found>> {
+    const earlier = this.#earlier(untilMs, workloads);
+    earlier.#scans.isOver = () => this.#scans.isOver();
+    yield* earlier.#work;
+    const [gap] = earlier.#gaps;
+    if (gap !== undefined) throw new CutShort(gap);
+    const entries = Array.from(earlier.#found, ([one, found]) => [this.#workloads.find(one), found] as const);
+    return new Map(entries.flatMap(([one, found]) => (one ? [[one, found]] : [])));
   }
 
   /** The worst first, and those whose trouble has ended last. What their counts show is found at once. */
   async *#suspects(knowsSilence: boolean): Sliced<{ workload: Workload; suspicions: Suspicion[] }[]> {
     const suspects = [];
+    const only = this.#only && new Set(this.#only.map((one) => this.#workloads.find(one)));
     const namespaces = Map.groupBy(
       this.#workloads.all,
       ({ cluster, namespace }) => `${cluster} ${namespace}`,
     );
     for (const neighbours of namespaces.values())
       for (const workload of neighbours) {
+        if (only?.has(workload) === false) continue;
         const all = RULES.map((rule) => rule(workload, this.#timeline));
-        if (knowsSilence) all.push(silence(workload, this.#timeline, neighbours));
+        if (knowsSilence && !this.#silences.isMuted(workload))
+          all.push(silence(workload, this.#timeline, neighbours));
         const suspicions = all.filter((one) => one !== null);
         const [draft] = suspicions
           .flatMap((one) => one.draft ?? [])
@@ -245,6 +284,7 @@ export class TroubleSearch implements Collector {
     if (this.#quietMs >= STALE_MS) return 'No recent lines to check';
     // Events have a collector of their own, so they can arrive while those of the nodes are broken.
     if (this.#census.totals.lines === 0) return 'No lines to check';
+    if (this.#silences.description !== null) return 'No known trouble, but lines are missing';
     return ended > 0 ? `No workload in trouble${earlier}` : 'No trouble found';
   }
 
@@ -257,9 +297,11 @@ export class TroubleSearch implements Collector {
     const sentences = [
       `Checked ${counted(named.length, 'workload')} in ${counted(namespaces, 'namespace')} for crashes, Kubernetes' warnings, 5xx, floods of errors and silence: ${counted(lines, 'line')} and ${counted(events, 'Event')} of ${grouped(hours)} hours.`,
     ];
+    const { description } = this.#silences;
+    if (description !== null) sentences.push(description);
     if (!this.#isComplete) {
       const why = [...this.#gaps].join('; ') || 'time ran out';
-      return `${sentences[0]} Rows and causes may be missing: ${why}.`;
+      return `${sentences.join(' ')} Rows and causes may be missing: ${why}.`;
     }
     const quietMs = this.#quietMs;
     if (quietMs >= STALE_MS)

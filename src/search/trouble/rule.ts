@@ -6,7 +6,10 @@ import type { Workload } from './workloads.ts';
 
 /** What a rule knows of a row. */
 export interface Finding
-  extends Pick<TroubleRow, 'kind' | 'problem' | 'count' | 'since' | 'ended' | 'cause' | 'example'> {
+  extends Pick<
+    TroubleRow,
+    'kind' | 'problem' | 'count' | 'since' | 'ended' | 'silentSince' | 'cause' | 'example'
+  > {
   /** Without it, the kind decides. */
   readonly urgency?: Urgency;
   /** The term that selects its lines among those of the workload. */

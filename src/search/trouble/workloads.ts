@@ -83,6 +83,10 @@ export class Workloads {
     return [...this.#byKey.values()];
   }
 
+  get sizeBytes(): number {
+    return this.#sizeBytes;
+  }
+
   #reserve(bytes: number, share = 1): boolean {
     const fits = this.#sizeBytes + bytes <= share * this.#roomBytes();
     if (fits) this.#sizeBytes += bytes;

@@ -333,6 +333,10 @@ test('the summary is one sentence', () => {
     'shop/cart exited 4 times with code 1 since the rollout at 12:45 UTC',
   );
   assert.equal(
+    summaryOf('crash', { silentSince: NOW_MS }),
+    'shop/cart exited 4 times with code 1 since 12:49 UTC; its collector has been silent since 12:50 UTC',
+  );
+  assert.equal(
     summaryOf('crash', { problem: '1× ran out of memory', cluster: 'west' }),
     'west/shop/cart ran out of memory once since 12:49 UTC',
   );

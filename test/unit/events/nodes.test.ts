@@ -9,7 +9,7 @@ const settings = {
   namespace: 'logs',
   loggers: { name: 'dlog' },
   clusterName: 'eu',
-  topics: [{ header: 'eu' }],
+  topics: [{ name: 'remote-pods.eu', header: 'eu' }],
 };
 const on = (
   nodeName: string,
@@ -58,4 +58,14 @@ test('an empty list is sent too, and a long one is cut', async () => {
   assert.deepEqual(await sentAfter([[], '5', 1]), [undefined]);
   const many = Array.from({ length: REMOTE_NODES_MAX + 1 }, (_, at) => on(`node-${at}`));
   assert.equal((await sentAfter([many, '5', 1])).length, REMOTE_NODES_MAX);
+});
+
+test('in the local cluster, the request is a heartbeat that loggers of every release accept', async () => {
+  const sent = [];
+  const local = { ...settings, topics: [{ name: 'pods', header: 'pods' }] };
+  const sendOnce = async (address, request) => sent.push(address, entriesOf(request).length);
+  const nodes = new CollectedNodes(local as never, { sendOnce } as never);
+  nodes.note([[on('node-1'), on('node-2')], '5', 1]);
+  await nodes.send();
+  assert.deepEqual(sent, [{ topic: 'pods', sender: 'eu/events/heartbeat' }, 1]);
 });
