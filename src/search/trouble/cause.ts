@@ -157,16 +157,22 @@ function leadingTo(error: Line, lines: readonly Line[]): Line[] {
 }
 
 /**
- * The error that began a long report, such as that of an Erlang program, whose other lines mean little by themselves. `errors` are those
- * of the run. Undefined if they are few, or if the first is one of many like it.
+ * The error that began a long report, whose other lines mean little by themselves. Those are further errors, or lines without a level
+ * that start right after an error. Undefined if they are few, or if the first is one of many like it.
  */
-function beginOfReport(errors: readonly Line[]): Line | undefined {
-  const stated = errors.filter(({ statesLevel }) => statesLevel);
-  const pause = stated.findLastIndex((line, at) => line.timeMs - (stated[at - 1]?.timeMs ?? 0) > BURST_MS);
-  const report = stated.slice(pause);
-  const [first] = report;
-  const lastMs = errors.at(-1)?.timeMs ?? 0;
-  if (first === undefined || lastMs - first.timeMs > REPORT.msMax) return undefined;
+function beginOfReport(written: readonly Line[], lastError: Line): Line | undefined {
+  let report: Line[] = [];
+  for (const [at, line] of written.entries()) {
+    const last = report.at(-1);
+    const pauseMs = line.timeMs - (last?.timeMs ?? 0);
+    if (line.statesLevel && isError(line)) {
+      if (pauseMs > BURST_MS) report = [];
+      report.push(line);
+    } else if (last && !line.statesLevel && last === written[at - 1])
+      if (pauseMs <= (last.statesLevel ? AT_ONCE_MS : REPORT.msMax)) report.push(line);
+  }
+  const first = report.find(({ text }) => text !== '');
+  if (first === undefined || lastError.timeMs - first.timeMs > REPORT.msMax) return undefined;
   const patterns = Map.groupBy(report, ({ pattern }) => pattern);
   return patterns.size >= REPORT.linesMin && patterns.get(first.pattern)?.length === 1 ? first : undefined;
 }
@@ -190,8 +196,13 @@ export function crashCauseOf(written: readonly Line[]): Cause | null {
   }
   const burst = errors.filter(({ timeMs }) => lastError.timeMs - timeMs <= BURST_MS);
   const best = mostTellingOf(burst);
-  const begin = weightOf(best) < WEIGHT.exception ? beginOfReport(errors) : undefined;
-  if (begin !== undefined) return causeOfAll([begin, lastError], begin);
+  const begin = weightOf(best) < WEIGHT.exception ? beginOfReport(written, lastError) : undefined;
+  if (begin !== undefined) {
+    // A word of failure within a report means nothing, unless the program ends with it.
+    const isLast = lastError.example === written.at(-1)?.example;
+    const isTelling = lastError.example !== begin.example && (lastError.statesLevel || isLast);
+    return causeOfAll(isTelling ? [begin, lastError] : [begin], begin);
+  }
   const before = weightOf(best) === WEIGHT.error ? leadingTo(best, notable) : [];
   const other = best === lastError ? burst.findLast(({ text }) => text !== best.text) : lastError;
   // Without a level, the words alone have chosen, and the fatal line may have none of them.

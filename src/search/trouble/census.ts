@@ -3,9 +3,9 @@
 import type { SearchTrouble } from '../../contract/trouble.ts';
 import { compareTexts, copyOf } from '../aggregate/aggregator.ts';
 import type { CountPlan } from './counter.ts';
-import { CRASHES, FAILED_RUNS, ROLLOUTS } from './events.ts';
+import { CRASHES, ROLLOUTS } from './events.ts';
+import { FAILURES } from './exits.ts';
 import { COMPLAINTS, RECENT_COMPLAINTS } from './floods.ts';
-import { mayRecur, PROBE_KILLS } from './relapses.ts';
 import { REQUEST_STATUS_FIELDS, requestFloodOf, requestsFromOf } from './requests.ts';
 import type { Scans, Sliced } from './scans.ts';
 import { NOISE } from './steady.ts';
@@ -106,19 +106,15 @@ export class Census {
 
   /** Many healthy workloads have warnings or reboots a few times a day. One count for all of them saves reading the Events of each. */
   async *#countFailures(): Sliced<void> {
-    const timeline = this.#timeline;
-    const { history: period, bucketOf } = timeline;
-    for (const [query, sign, signal] of [
-      [FAILED_RUNS, 'crashes', 'failedRuns'],
-      [PROBE_KILLS, 'warnings', 'probeKills'],
-    ] as const) {
-      const likely = this.#workloads.all.filter(({ series }) => mayRecur(series[sign], timeline));
-      if (likely.length === 0) continue;
-      const partitions = new Set(likely.flatMap((one) => [...one.partitions]));
-      const adderOf: CountPlan['adderOf'] = (identity) =>
-        this.#workloads.adderOf(this.#workloads.find(identity), [signal]);
-      yield* this.#scans.count({ query, period, partitions }, { fields: [], bucketOf, adderOf });
-    }
+    const { history: period, bucketOf } = this.#timeline;
+    const likely = this.#workloads.all.filter(
+      ({ series }) => series.crashes || series.warnings || series.states,
+    );
+    if (likely.length === 0) return;
+    const partitions = new Set(likely.flatMap((one) => [...one.partitions]));
+    const adderOf: CountPlan['adderOf'] = (identity) =>
+      this.#workloads.adderOf(this.#workloads.find(identity), ['failures']);
+    yield* this.#scans.count({ query: FAILURES, period, partitions }, { fields: [], bucketOf, adderOf });
   }
 
   /** Finds the times of the period's crashes and rollouts. */

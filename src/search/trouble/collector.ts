@@ -8,10 +8,10 @@ import { Census } from './census.ts';
 import { crashes } from './crashes.ts';
 import { ROLLOUTS } from './events.ts';
 import { complaints, errors } from './floods.ts';
+import { jobs } from './jobs.ts';
 import { followsBoot, losses } from './losses.ts';
 import { outages } from './outages.ts';
 import { ranked, rankOf } from './ranking.ts';
-import { relapses } from './relapses.ts';
 import { failedRequests } from './requests.ts';
 import type { Finding, Suspicion } from './rule.ts';
 import { CutShort, Scans, type Sliced } from './scans.ts';
@@ -27,11 +27,11 @@ import { isJob, namesOf, selectorOf, type Workload, Workloads } from './workload
 /** The worst first. A workload's row is its first finding that goes on, unless a later one is more urgent, or else its first one. */
 const RULES = [
   crashes,
+  jobs,
   stuck,
   warnings,
   outages,
   losses,
-  relapses,
   failedUpstreams,
   failedRequests,
   errors,
@@ -54,9 +54,10 @@ const counted = (count: number, noun: string): string => `${grouped(count)} ${no
 
 /** Of two findings that go on, the one that the row shows. `later` comes from a later rule. */
 function chosenOf(first: Finding, later: Finding): Finding {
-  if (first.mayBeKnown) return later.since < first.since + SAME_TROUBLE_MS ? first : later;
-  if (first.isFading) return later;
   const urgency = urgencyOf(later);
+  if (first.mayBeKnown && urgency !== 'none')
+    return urgency === 'warning' && later.since < first.since + SAME_TROUBLE_MS ? first : later;
+  if (first.isFading) return later;
   if (!isMoreUrgent(urgency, urgencyOf(first))) return first;
   if (later.lacksReason && first.kind === 'kubernetes') {
     const problem = `${first.problem}, and ${later.problem}`;

@@ -6,8 +6,6 @@ export interface Episode {
   readonly first: number;
   readonly last: number;
   readonly count: number;
-  /** The time between two of its buckets that have any. */
-  readonly meanGapMs: number;
 }
 
 /** A pause ends an episode of Events if it is longer than this, and than so many of the pauses after it. */
@@ -16,13 +14,6 @@ const EVENTS_PAUSE = { ms: 35 * MINUTE_MS, factor: 3, msMax: 180 * MINUTE_MS } a
 /** The buckets that have any, the newest first. */
 export const filledIn = (series: Series): number[] =>
   [...series.keys()].filter((bucket) => series[bucket] !== 0).reverse();
-
-function episodeOf(series: Series, buckets: readonly number[], timeline: Timeline): Episode {
-  const last = buckets[0] as number;
-  const first = buckets.at(-1) as number;
-  const meanGapMs = (timeline.startMsOf(last) - timeline.startMsOf(first)) / Math.max(1, buckets.length - 1);
-  return { first, last, count: sumOf(series, first, last), meanGapMs };
-}
 
 /** The latest Events that follow each other without an unusual pause. */
 export function recurrenceIn(series: Series | undefined, timeline: Timeline): Episode | null {
@@ -36,5 +27,6 @@ export function recurrenceIn(series: Series | undefined, timeline: Timeline): Ep
     if (pauseMs > Math.max(EVENTS_PAUSE.ms, usualMs)) break;
     longestMs = Math.max(longestMs, pauseMs);
   }
-  return episodeOf(series, buckets.slice(0, length), timeline);
+  const [first, last] = [buckets[length - 1] as number, buckets[0] as number];
+  return { first, last, count: sumOf(series, first, last) };
 }

@@ -14,6 +14,14 @@ export const FAILED_RUNS = `${CRASHES} AND NOT ${IS_LOST}`;
 /** A Deployment starts a ReplicaSet, and other controllers replace their pods. */
 export const ROLLOUTS = `stream:=event AND level:info AND (reason:=ScalingReplicaSet AND message:"Scaled up" AND (message:"from 0" OR NOT message:from) OR reason:=SuccessfulDelete AND workload_kind:(StatefulSet OR DaemonSet))`;
 export const STOP_REASONS = ['Killing', 'SuccessfulDelete', 'ScalingReplicaSet', 'TaintManagerEviction'];
+/** The reasons with which the Job controller gives up. */
+export const JOB_FAILURES = [
+  'BackoffLimitExceeded',
+  'DeadlineExceeded',
+  'PodFailurePolicy',
+  'FailedIndexes',
+  'MaxFailedIndexesExceeded',
+];
 
 const EVENTS_READ = 50;
 

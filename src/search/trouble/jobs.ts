@@ -1,21 +1,19 @@
 // What the Events of a Job or a CronJob say about its runs. A failed attempt is retried, so only a Job that has given up has failed.
 import type { Urgency } from '../../contract/trouble.ts';
-import { CRASHES, eventsOf, stops } from './events.ts';
-import type { Exit } from './exits.ts';
-import type { Line } from './lines.ts';
+import { causeOf } from './cause.ts';
+import { descriptionOf, draftOf, endedOf } from './crashes.ts';
+import { CRASHES, eventsOf, FAILED_RUNS, JOB_FAILURES, stops } from './events.ts';
+import { type Exit, seriesOf } from './exits.ts';
+import { type Line, POD_ID_FIELD } from './lines.ts';
+import type { Finding, Rule } from './rule.ts';
 import type { Scans, Sliced } from './scans.ts';
-import { STATES, States } from './states.ts';
+import { STATES } from './states.ts';
 import { HOUR_MS, MINUTE_MS, SECOND_MS, type Timeline } from './timeline.ts';
-import type { Workload } from './workloads.ts';
+import { findingOf } from './warnings.ts';
+import { isJob, termOf, type Workload } from './workloads.ts';
 
-/** The reasons with which the Job controller gives up. */
-export const JOB_FAILURES = [
-  'BackoffLimitExceeded',
-  'DeadlineExceeded',
-  'PodFailurePolicy',
-  'FailedIndexes',
-  'MaxFailedIndexesExceeded',
-];
+/** A failed Job alerts for this long even if it is deleted or the next one succeeds, so that Alertmanager notifies of it. */
+const NOTICE_MS = 15 * MINUTE_MS;
 /** A CronJob keeps failing after so many failed Jobs in a row, or after two that are so far apart. */
 const STREAK = { jobs: 3, ms: HOUR_MS } as const;
 /** Long enough for the previous run of a daily CronJob. */
@@ -28,30 +26,34 @@ const ATTEMPTS_MAX = 10;
 const ENDING_MS = MINUTE_MS;
 const OVERDUE_MS = 10 * SECOND_MS;
 const DELETIONS_READ = 50;
+const NEVER = Number.POSITIVE_INFINITY;
 
-export interface Runs {
+interface Runs {
   /** The Jobs that have failed since one succeeded, the newest first. */
   readonly failures: readonly Line[];
   /** Earlier attempts belong to a run that has succeeded, or to an earlier Job with the same name. */
   readonly sinceMs: number;
 }
 
-/** `attemptMs` is when the newest failed attempt ended. */
-export async function* runsOf(
+const OUTCOMES = ['Completed', ...JOB_FAILURES];
+const isSuccess = ({ fields }: Line): boolean => fields.reason === 'Completed';
+
+/** As of the failure or the failed attempt at `atMs`. `outcomes` are those of the timeline, the newest first. */
+async function* runsOf(
   scans: Scans,
   workload: Workload,
   timeline: Timeline,
-  attemptMs = 0,
+  outcomes: readonly Line[],
+  atMs: number,
 ): Sliced<Runs> {
-  const reasons = ['Completed', ...JOB_FAILURES];
   const isCron = workload.kind === 'CronJob';
-  const isBoundary = ({ fields, timeMs }: Line): boolean =>
-    fields.reason === 'Completed' || (!isCron && timeMs < attemptMs - ENDING_MS);
+  const isBoundary = (event: Line): boolean =>
+    isSuccess(event) || (!isCron && event.timeMs < atMs - ENDING_MS);
   const { sinceMs, untilMs } = timeline.history;
-  const events = yield* eventsOf(scans, workload, reasons, timeline.history);
+  const events = outcomes.filter((event) => !isSuccess(event) || event.timeMs < atMs);
   if (isCron && events.length === 1 && !events.some(isBoundary)) {
     const earlier = { sinceMs: Math.min(sinceMs, untilMs - STREAK_HISTORY_MS), untilMs: sinceMs };
-    events.push(...(yield* eventsOf(scans, workload, reasons, earlier)));
+    events.push(...(yield* eventsOf(scans, workload, OUTCOMES, earlier)));
   }
   const boundary = events.find(isBoundary);
   const since = boundary ? events.slice(0, events.indexOf(boundary)) : events;
@@ -64,7 +66,7 @@ export async function* runsOf(
 }
 
 /** Adds the Jobs that had a failed attempt, and that their CronJob deleted before they succeeded or gave up, as the policy `Replace` does. */
-export async function* withUnfinished(
+async function* withUnfinished(
   scans: Scans,
   workload: Workload,
   timeline: Timeline,
@@ -92,13 +94,13 @@ export async function* withUnfinished(
 }
 
 /** For a workload whose newest Job has failed. */
-export function urgencyOfFailed({ kind }: Workload, { failures }: Runs): Urgency {
+function urgencyOfFailed({ kind }: Workload, { failures }: Runs): Urgency {
   const spanMs = (failures[0]?.timeMs ?? 0) - (failures.at(-1)?.timeMs ?? 0);
   return kind === 'Job' || failures.length >= STREAK.jobs || spanMs >= STREAK.ms ? 'critical' : 'warning';
 }
 
 /** `attempts` is the number of failed attempts, and `newest` is the Event of the last one. */
-export async function* urgencyOfAttempts(
+async function* urgencyOfAttempts(
   scans: Scans,
   workload: Workload,
   timeline: Timeline,
@@ -115,21 +117,77 @@ export async function* urgencyOfAttempts(
   return attempts >= ATTEMPTS_MAX ? 'warning' : 'none';
 }
 
-/** Whether a failed Job or CronJob is gone. Only the deletion of its failed pods shows that, and those are also deleted for other reasons. */
-export async function* isJobDeleted(scans: Scans, workload: Workload, timeline: Timeline): Sliced<boolean> {
-  if (workload.series.states === undefined) return false;
-  const period = timeline.history;
-  const query = `${CRASHES} OR ${STATES} AND NOT pod_state:=deleted`;
-  const [failure] = yield* scans.newest(1, { workload, query, period, isWhole: true });
-  if (failure === undefined) return false;
-  const states = yield* States.read(scans, workload, timeline, failure.timeMs);
-  if (states.of(failure) !== 'deleted') return false;
+/** When a failed Job or CronJob was deleted. Only the deletion of its failed pods shows that, and those are also deleted for other reasons. */
+async function* deletionMsOf(
+  scans: Scans,
+  workload: Workload,
+  { history: period }: Timeline,
+): Sliced<number> {
+  if (workload.series.states === undefined) return NEVER;
+  const newestOf = (query: string) => scans.newest(1, { workload, query, period, isWhole: true });
+  const [failure] = yield* newestOf(`${CRASHES} OR ${STATES} AND NOT pod_state:(deleted OR down OR up)`);
+  const id = failure?.fields[POD_ID_FIELD];
+  if (failure === undefined || id === undefined) return NEVER;
+  const [deletion] = yield* newestOf(`${STATES} AND pod_state:=deleted AND ${termOf(POD_ID_FIELD, id)}`);
+  if (deletion === undefined) return NEVER;
   const events = yield* eventsOf(scans, workload, ['SuccessfulCreate', 'SuccessfulDelete'], period);
   // A Job that gives up deletes its running pods itself.
   if (workload.kind === 'Job')
-    return !events.some((event) => stops(event, failure.fields.pod) || event.timeMs > failure.timeMs);
+    return events.some((event) => stops(event, failure.fields.pod) || event.timeMs > failure.timeMs)
+      ? NEVER
+      : deletion.timeMs;
   // A CronJob may discard its failed Jobs, so it is gone only if its next one is overdue.
   const [latest, previous] = events.filter(({ text }) => text.includes('Created job'));
-  if (latest === undefined || previous === undefined) return false;
-  return timeline.ageMsOf(latest.timeMs) > latest.timeMs - previous.timeMs + OVERDUE_MS;
+  if (latest === undefined || previous === undefined) return NEVER;
+  return Math.max(deletion.timeMs, 2 * latest.timeMs - previous.timeMs + OVERDUE_MS);
 }
+
+async function* examine(scans: Scans, workload: Workload, timeline: Timeline): Sliced<Finding | null> {
+  const { history } = timeline;
+  const [failure] = yield* eventsOf(scans, workload, JOB_FAILURES, history);
+  const [attempt] = yield* scans.newest(1, { workload, query: FAILED_RUNS, period: history });
+  if (failure === undefined && attempt === undefined) return null;
+  const outcomes = yield* eventsOf(scans, workload, OUTCOMES, history);
+  // Other Events have whole seconds, and a crash has the end of its second.
+  const successMsAfter = (timeMs: number): number =>
+    outcomes.findLast((event) => isSuccess(event) && event.timeMs > timeMs - SECOND_MS)?.timeMs ?? NEVER;
+  const noticeEndMs = failure ? failure.timeMs + NOTICE_MS : 0;
+  const isOpen = attempt && successMsAfter(attempt.timeMs) === NEVER && noticeEndMs < history.untilMs;
+  const atMs = Math.max(failure?.timeMs ?? 0, isOpen ? attempt.timeMs : 0);
+  if (atMs === 0) return null;
+  // With many later successes, the outcomes lack the failure and the first of them.
+  const isCut = failure !== undefined && (outcomes.at(-1)?.timeMs ?? 0) > failure.timeMs;
+  if (isCut)
+    outcomes.push(...(yield* eventsOf(scans, workload, OUTCOMES, { ...history, untilMs: noticeEndMs })));
+  outcomes.sort((one, other) => other.timeMs - one.timeMs);
+  const endMs = Math.max(
+    noticeEndMs,
+    Math.min(successMsAfter(atMs), yield* deletionMsOf(scans, workload, timeline)),
+  );
+  if (endMs < timeline.period.sinceMs) return null;
+  const failed = yield* runsOf(scans, workload, timeline, outcomes, atMs);
+  const period = {
+    sinceMs: Math.min(Math.max(history.sinceMs, failed.sinceMs), atMs),
+    untilMs: Math.min(history.untilMs, atMs + ENDING_MS),
+  };
+  const exits = (yield* seriesOf(scans, workload, period)).flatMap((one) =>
+    one.exits.filter(({ how }) => how),
+  );
+  const runs = yield* withUnfinished(scans, workload, timeline, failed, exits);
+  const [newest, ...earlier] = yield* scans.newest(2, { workload, query: FAILED_RUNS, period });
+  if (newest !== undefined)
+    return {
+      ...(yield* descriptionOf(scans, workload, timeline, exits, [newest, ...earlier])),
+      urgency: yield* urgencyOfAttempts(scans, workload, timeline, { runs, attempts: exits.length, newest }),
+      ...endedOf(newest.timeMs, endMs, timeline),
+    };
+  if (failure === undefined) return null;
+  const since = (runs.failures.at(-1) ?? failure).timeMs;
+  const facts = { count: runs.failures.length, since, urgency: urgencyOfFailed(workload, runs) };
+  return { ...findingOf('the Job failed', facts, causeOf(failure)), ...endedOf(atMs, endMs, timeline) };
+}
+
+export const jobs: Rule = (workload, timeline) =>
+  isJob(workload) && (workload.series.crashes || workload.series.warnings)
+    ? { ...draftOf(workload, timeline), examine: (scans) => examine(scans, workload, timeline) }
+    : null;

@@ -26,7 +26,6 @@ interface Turn {
 }
 
 interface History extends Turn {
-  firstReadyMs: number;
   /** Its latest lines, the oldest first. It has the time and the state of the last one. */
   turns: Turn[];
 }
@@ -76,12 +75,10 @@ export class States {
       this.#byPodId.set(copyOf(id), {
         state: '',
         timeMs: 0,
-        firstReadyMs: Number.POSITIVE_INFINITY,
         turns: [],
       });
     const history = this.#byPodId.get(id);
     if (history === undefined) return;
-    if (state === 'ready') history.firstReadyMs = Math.min(history.firstReadyMs, timeMs);
     if (timeMs > history.timeMs) Object.assign(history, { state: copyOf(state), timeMs });
     history.turns.push({ timeMs, state: copyOf(state) });
     history.turns = history.turns.sort((one, other) => one.timeMs - other.timeMs).slice(-TURNS_KEPT);
@@ -135,11 +132,5 @@ export class States {
   /** The latest state of this line's pod. */
   of({ fields }: Pick<Line, 'fields'>): string | undefined {
     return this.#byPodId.get(fields[POD_ID_FIELD])?.state;
-  }
-
-  /** Whether its pod is deleted, or has been ready since. That proves nothing of a pod that was also ready between earlier failures. */
-  isOver({ fields, timeMs }: Pick<Line, 'fields' | 'timeMs'>): boolean {
-    const history = this.#byPodId.get(fields[POD_ID_FIELD]);
-    return history?.state === 'deleted' || (history?.state === 'ready' && history.firstReadyMs > timeMs);
   }
 }

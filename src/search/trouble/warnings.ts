@@ -6,11 +6,9 @@ import { grouped } from '../../lib/text.ts';
 import type { Period } from '../protocol/types.ts';
 import { type Cause, causeOf, crashCauseOf } from './cause.ts';
 import type { CountPlan } from './counter.ts';
-import { containerOf, probeOf, runOf } from './crashes.ts';
+import { containerOf, runOf } from './crashes.ts';
 import { type Episode, recurrenceIn } from './episodes.ts';
-import { eventsOf, isProbeKill, STOP_REASONS, stops } from './events.ts';
-import { Series } from './exits.ts';
-import { isJobDeleted, JOB_FAILURES, runsOf, urgencyOfFailed } from './jobs.ts';
+import { eventsOf, JOB_FAILURES, STOP_REASONS, stops } from './events.ts';
 import { HAS_STATES_FIELD, type Line } from './lines.ts';
 import type { Finding, Rule } from './rule.ts';
 import type { Scans, Sliced } from './scans.ts';
@@ -19,8 +17,8 @@ import { MINUTE_MS, SECOND_MS, type Timeline } from './timeline.ts';
 import { limitedFor, REPEATS_MIN, warningIf } from './urgency.ts';
 import { isJob, termOf, type Workload } from './workloads.ts';
 
-/** The kubelet repeats DNSConfigForming for every pod of a node that has many name servers. */
-export const WARNINGS = 'stream:=event AND level:warn AND NOT reason:=DNSConfigForming';
+/** The kubelet repeats DNSConfigForming for every pod of a node that has many name servers. Failed Jobs have their own rule. */
+export const WARNINGS = `stream:=event AND level:warn AND NOT (${['DNSConfigForming', ...JOB_FAILURES].map((reason) => `reason:=${reason}`).join(' OR ')})`;
 const WARNINGS_READ = 30;
 /** While a cause lasts, the kubelet repeats its warning every five minutes, and the scheduler every 30. */
 const REPEATED_MS = { kubelet: 12 * MINUTE_MS, any: 35 * MINUTE_MS } as const;
@@ -38,7 +36,6 @@ interface Meaning {
 }
 
 const MEANINGS: readonly Meaning[] = [
-  { reasons: new RegExp(`^(?:${JOB_FAILURES.join('|')})$`), problem: 'the Job failed', until: 'Completed' },
   { reasons: /^FailedCreate$/, problem: 'cannot create pods', until: 'SuccessfulCreate' },
   { reasons: /^FailedScheduling$/, problem: 'cannot be scheduled', until: 'Scheduled', hasState: true },
   {
@@ -61,7 +58,6 @@ const meaningOf = ({ fields }: Line): Meaning => meaningOfReason(fields.reason ?
 /** How long a warning can hold without a repeat. */
 function holdsMsOf({ until }: Meaning): number {
   if (until === undefined) return RECURRING.meanGapMsMax;
-  if (until === 'Completed') return Number.POSITIVE_INFINITY;
   return until === 'Started' ? REPEATED_MS.kubelet : REPEATED_MS.any;
 }
 
@@ -93,7 +89,7 @@ function stillHolds(warnings: readonly Line[], events: readonly Line[], timeline
       fields.pod === pod &&
       (container === undefined || fields.container === container),
   );
-  if (isPast || until === 'Completed') return !isPast;
+  if (isPast) return false;
   // A warning about a container is no matter of waiting.
   return container !== undefined || timeline.ageMsOf(firstMs) >= WAITING_MS;
 }
@@ -170,8 +166,7 @@ async function* mayHold(
 ): Sliced<boolean> {
   let may = false;
   const adderOf: CountPlan['adderOf'] = (_, [reason]) => {
-    // A failed probe may have had its container killed.
-    const holdsMs = reason === 'Unhealthy' ? REPEATED_MS.kubelet : holdsMsOf(meaningOfReason(reason ?? ''));
+    const holdsMs = holdsMsOf(meaningOfReason(reason ?? ''));
     return (timeMs) => {
       may ||= timeline.ageMsOf(timeMs) <= holdsMs;
     };
@@ -183,28 +178,6 @@ async function* mayHold(
   return may;
 }
 
-/** `kill` is the newest of the `events` with which a container was killed for its probe. */
-async function* findingOfKills(
-  scans: Scans,
-  workload: Workload,
-  kill: Line,
-  events: readonly Line[],
-  period: Period,
-): Sliced<Finding> {
-  const times = yield* scans.timesOf({ workload, query: `${WARNINGS} AND reason:=Unhealthy`, period });
-  const own = events.filter((one) => isProbeKill(one) && `${containerOf(one)}` === `${containerOf(kill)}`);
-  const { urgency } = new Series(
-    kill.fields,
-    own.map(({ timeMs }) => ({ timeMs, how: 'killed' })),
-  );
-  const facts = {
-    count: times?.count ?? 0,
-    since: times?.firstMs ?? period.sinceMs,
-    urgency: limitedFor(workload, kill, isJob(workload) ? 'none' : urgency),
-  };
-  return findingOf('restarted by its probe', facts, yield* probeOf(scans, workload, kill));
-}
-
 interface Evidence {
   readonly warning: Line;
   /** The newest warning of each reason and object that still holds. */
@@ -213,23 +186,20 @@ interface Evidence {
   readonly period: Period;
 }
 
-/** Counts only the warnings of the pods that still have this problem, since they last got past it. Null if the Job is gone. */
+/** Counts only the warnings of the pods that still have this problem, since they last got past it. */
 async function* findingOfWarning(
   scans: Scans,
   workload: Workload,
   timeline: Timeline,
   { warning, holding, events, period }: Evidence,
-): Sliced<Finding | null> {
+): Sliced<Finding> {
   const { problem, until, hasState } = meaningOf(warning);
   const { reason = '', pod } = warning.fields;
-  const isOfJob = until === 'Completed';
-  if (isOfJob && (yield* isJobDeleted(scans, workload, timeline))) return null;
-  const runs = isOfJob ? yield* runsOf(scans, workload, timeline) : null;
   const progress = events.find(
     ({ fields, timeMs }) => fields.reason === until && fields.pod === pod && timeMs < warning.timeMs,
   );
   const mayRecover = until !== undefined && until !== 'Started';
-  const recoveredMs = runs?.sinceMs ?? (mayRecover && progress ? progress.timeMs + 1 : 0);
+  const recoveredMs = mayRecover && progress ? progress.timeMs + 1 : 0;
   const sinceMs = Math.min(Math.max(period.sinceMs, recoveredMs), warning.timeMs);
   const pods = holding.flatMap(({ fields }) =>
     fields.reason === reason && fields.pod ? termOf('pod', fields.pod) : [],
@@ -241,9 +211,7 @@ async function* findingOfWarning(
   ];
   const wanted = { workload, query: terms.join(' AND '), period: { ...period, sinceMs } };
   const times = (yield* scans.timesOf(wanted)) ?? { count: 1, firstMs: sinceMs, lastMs: sinceMs };
-  const urgency = runs
-    ? urgencyOfFailed(workload, runs)
-    : urgencyOfWarnings(warning, times, workload, timeline);
+  const urgency = urgencyOfWarnings(warning, times, workload, timeline);
   const facts = { count: times.count, since: times.firstMs, urgency: limitedFor(workload, warning, urgency) };
   return findingOf(problem, facts, yield* causeOfWarning(scans, workload, timeline, warning));
 }
@@ -276,20 +244,12 @@ async function* examine(
     .filter((newest) => !isSettledByStates(newest, states))
     .concat(repeatedEvictionIn(warnings, timeline))
     .sort((one, other) => MEANINGS.indexOf(meaningOf(one)) - MEANINGS.indexOf(meaningOf(other)));
-  const kill = events.find(
-    (event) =>
-      isProbeKill(event) &&
-      !states.isOver(event) &&
-      timeline.ageMsOf(event.timeMs) <= REPEATED_MS.kubelet &&
-      !events.some((other) => other.timeMs >= event.timeMs && stops(other, event.fields.pod)),
-  );
   const isFirstOfItsReason = (one: Line): boolean =>
     holding.find(({ fields }) => fields.reason === one.fields.reason) === one;
-  let chosen = kill ? yield* findingOfKills(scans, workload, kill, events, period) : null;
+  let chosen: Finding | null = null;
   for (const warning of holding.filter(isFirstOfItsReason)) {
     if (chosen !== null && chosen.urgency !== 'none') break;
     const finding = yield* findingOfWarning(scans, workload, timeline, { warning, holding, events, period });
-    if (finding === null) return chosen;
     if (chosen === null || finding.urgency !== 'none') chosen = finding;
   }
   return chosen;
@@ -299,7 +259,5 @@ export const warnings: Rule = (workload, timeline) => {
   const episode = recurrenceIn(workload.series.warnings, timeline);
   if (episode === null) return null;
   const isRecent = timeline.ageMsOf(timeline.endMsOf(episode.last)) <= REPEATED_MS.any;
-  return isRecent || isJob(workload)
-    ? { examine: (scans) => examine(scans, workload, timeline, episode) }
-    : null;
+  return isRecent ? { examine: (scans) => examine(scans, workload, timeline, episode) } : null;
 };

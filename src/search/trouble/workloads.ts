@@ -21,9 +21,8 @@ export type Signal =
   | 'crashes'
   | 'warnings'
   | 'states'
-  /** Runs that failed and were not lost with their node, and kills for a probe. Counted only where they may recur. */
-  | 'failedRuns'
-  | 'probeKills';
+  /** Runs that failed and were not lost with their node, kills for a probe, and waits for a restart. */
+  | 'failures';
 
 export interface Workload extends Identity {
   /** The partitions that have its lines. */

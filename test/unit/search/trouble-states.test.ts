@@ -36,7 +36,7 @@ describe('a stuck pod', () => {
       .event(90, 'info', 'Killing: Container app failed liveness probe, will be restarted')
       .is(60, 'restarting', 'Container app waits for its restart');
     assert.equal((await rowOf(killed)).cause, 'Unhealthy: Liveness probe failed');
-    assert.deepEqual(await rowsOf(killed.is(5, 'deleted')), []);
+    assert.equal(ageOf((await rowOf(killed.is(5, 'deleted'))).ended), 90);
   });
 
   it('leaves the list when it recovers or is deleted, but not when another pod does', async () => {
@@ -97,20 +97,20 @@ describe('a crash', () => {
   });
 
   const LIMIT = 'BackoffLimitExceeded: Job has reached the specified backoff limit';
-  const failed = (story) => story.exits(300, 1).event(299, 'warn', LIMIT, 'workload');
+  const failed = (story) => story.exits(1000, 1).event(999, 'warn', LIMIT, 'workload');
 
   it('of a Job has ended with the Job, but not when the Job deletes its pod', async () => {
     const once = () => failed(app('once', { kind: 'Job' }));
-    assert.equal(ageOf((await rowOf(once().is(10, 'deleted'))).ended), 300);
-    assert.equal((await rowOf(once().stops(299).is(295, 'deleted'))).ended, undefined);
+    assert.equal(ageOf((await rowOf(once().is(10, 'deleted'))).ended), 1000);
+    assert.equal((await rowOf(once().stops(999).is(995, 'deleted'))).ended, undefined);
   });
 
   it('of a CronJob has ended when its pod is deleted and its next Job is overdue', async () => {
     const creates = (ago, story) =>
       story.event(ago, 'info', 'SuccessfulCreate: Created job job-1', 'workload');
     const each = (seconds: number) =>
-      failed(job().every(seconds, 310 + seconds, 309, creates)).is(280, 'deleted');
-    assert.equal(ageOf((await rowOf(each(60))).ended), 300);
+      failed(job().every(seconds, 1010 + seconds, 1009, creates)).is(980, 'deleted');
+    assert.equal(ageOf((await rowOf(each(60))).ended), 1000);
     assert.equal((await rowOf(each(HOUR))).ended, undefined);
   });
 });

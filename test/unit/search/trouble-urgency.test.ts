@@ -172,7 +172,7 @@ const STORIES: Record<string, Record<string, PodStory>> = {
     'is a Job that restarts its container': looping(once(), 600, 0)
       .event(250, 'warn', BACK_OFF)
       .is(200, 'restarting', RESTARTING, 600),
-    'is a CronJob whose last run succeeded': attempt(fails(job(), 900, 800, 700).completes(600), 25),
+    'is a CronJob whose last run succeeded': attempt(fails(job(), 1200, 1100, 1000).completes(600), 25),
     'is a debug shell that was restarted': bare(
       app().exits(60, 130).event(58, 'info', 'Started: Started container app'),
     ),
