@@ -147,23 +147,17 @@ async function* examine(scans: Scans, workload: Workload, timeline: Timeline): S
   const [failure] = yield* eventsOf(scans, workload, JOB_FAILURES, history);
   const [attempt] = yield* scans.newest(1, { workload, query: FAILED_RUNS, period: history });
   if (failure === undefined && attempt === undefined) return null;
-  const outcomes = yield* eventsOf(scans, workload, OUTCOMES, history);
-  // Other Events have whole seconds, and a crash has the end of its second.
-  const successMsAfter = (timeMs: number): number =>
-    outcomes.findLast((event) => isSuccess(event) && event.timeMs > timeMs - SECOND_MS)?.timeMs ?? NEVER;
   const noticeEndMs = failure ? failure.timeMs + NOTICE_MS : 0;
-  const isOpen = attempt && successMsAfter(attempt.timeMs) === NEVER && noticeEndMs < history.untilMs;
-  const atMs = Math.max(failure?.timeMs ?? 0, isOpen ? attempt.timeMs : 0);
-  if (atMs === 0) return null;
-  // With many later successes, the outcomes lack the failure and the first of them.
-  const isCut = failure !== undefined && (outcomes.at(-1)?.timeMs ?? 0) > failure.timeMs;
-  if (isCut)
-    outcomes.push(...(yield* eventsOf(scans, workload, OUTCOMES, { ...history, untilMs: noticeEndMs })));
-  outcomes.sort((one, other) => other.timeMs - one.timeMs);
-  const endMs = Math.max(
-    noticeEndMs,
-    Math.min(successMsAfter(atMs), yield* deletionMsOf(scans, workload, timeline)),
-  );
+  const atMs = Math.max(failure?.timeMs ?? 0, attempt && noticeEndMs < history.untilMs ? attempt.timeMs : 0);
+  const outcomes = yield* eventsOf(scans, workload, OUTCOMES, history);
+  // Many later successes displace the first of them, and the earlier outcomes.
+  const oldestMs = outcomes.at(-1)?.timeMs ?? 0;
+  const earlier = { ...history, untilMs: Math.min(oldestMs, atMs + NOTICE_MS) };
+  if (oldestMs > atMs) outcomes.push(...(yield* eventsOf(scans, workload, OUTCOMES, earlier)));
+  // Other Events have whole seconds, and a crash has the end of its second.
+  const success = outcomes.findLast((event) => isSuccess(event) && event.timeMs > atMs - SECOND_MS);
+  const overMs = Math.min(success?.timeMs ?? NEVER, yield* deletionMsOf(scans, workload, timeline));
+  const endMs = Math.max(noticeEndMs, overMs);
   if (endMs < timeline.period.sinceMs) return null;
   const failed = yield* runsOf(scans, workload, timeline, outcomes, atMs);
   const period = {
@@ -174,10 +168,10 @@ async function* examine(scans: Scans, workload: Workload, timeline: Timeline): S
     one.exits.filter(({ how }) => how),
   );
   const runs = yield* withUnfinished(scans, workload, timeline, failed, exits);
-  const [newest, ...earlier] = yield* scans.newest(2, { workload, query: FAILED_RUNS, period });
+  const [newest, ...previous] = yield* scans.newest(2, { workload, query: FAILED_RUNS, period });
   if (newest !== undefined)
     return {
-      ...(yield* descriptionOf(scans, workload, timeline, exits, [newest, ...earlier])),
+      ...(yield* descriptionOf(scans, workload, timeline, exits, [newest, ...previous])),
       urgency: yield* urgencyOfAttempts(scans, workload, timeline, { runs, attempts: exits.length, newest }),
       ...endedOf(newest.timeMs, endMs, timeline),
     };

@@ -30,7 +30,8 @@ export async function* followsBoot(
 
 async function* examine(scans: Scans, workload: Workload, timeline: Timeline): Sliced<Finding | null> {
   const { sinceMs, untilMs } = timeline.period;
-  const period = { sinceMs: Math.min(sinceMs, untilMs - HOUR_MS), untilMs };
+  // The earlier losses decide whether the last one is a repeat, also once they have left the period.
+  const period = { sinceMs: Math.min(sinceMs, untilMs - HOUR_MS) - HOUR_MS, untilMs };
   const lost = yield* scans.newest(LOSSES_READ, { workload, query: LOST_RUNS, period });
   const [newest] = lost;
   if (newest === undefined) return null;

@@ -128,6 +128,24 @@ describe('as time passes', () => {
     assert.deepEqual(await courseOf(story, 8 * HOUR - 9, 2 * HOUR, 600), ['warning', 'ended', 'unlisted']);
   });
 
+  it('a failed attempt is listed as ended once its retry succeeds', async () => {
+    const story = once()
+      .exits(HOUR, 1)
+      .completes(HOUR - 600);
+    assert.deepEqual(await courseOf(story.starts(HOUR - 9), HOUR - 1, -900, 200), [
+      'none',
+      'ended',
+      'unlisted',
+    ]);
+  });
+
+  it('repeated losses stay listed while the last one is in the period', async () => {
+    const story = app().every(1200, 2 * HOUR, HOUR, (ago, one) =>
+      one.exits(ago, 137, 'ContainerStatusUnknown'),
+    );
+    assert.deepEqual(await courseOf(story, 4790, 600, 200), ['warning', 'ended', 'unlisted']);
+  });
+
   const DEADLINE = 'DeadlineExceeded: Job was active longer than specified deadline';
   const JOBS: Record<string, [PodStory, urgency: string]> = {
     'is deleted at once': [fails(once(), HOUR).is(HOUR - 4, 'deleted'), 'critical'],

@@ -140,7 +140,8 @@ describe('a crash', () => {
       .writes(7 * HOUR, 'ERROR why')
       .exits(7 * HOUR, 1);
     assert.equal((await rowOf(failed)).ended, undefined);
-    assert.deepEqual(await rowsOf(failed.starts(HOUR).completes(HOUR - 9)), []);
+    assert.equal(ageOf((await rowOf(failed.starts(HOUR).completes(HOUR - 9))).ended), HOUR - 9);
+    assert.deepEqual(await rowsOf(failed, { seconds: HOUR / 2 }), []);
   });
 });
 
