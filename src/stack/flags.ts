@@ -64,7 +64,7 @@ leader, q to quit, or ? to list these keys.`,
         .argParser((text) => text.split(',').map((url) => consulUrlOf(url.trim())))
         .default(null, 'start a new Consul'),
     )
-    .option('--demo', 'load ten minutes of recorded pod logs from a sample shop into the topic pods')
+    .option('--demo', 'keep writing the pod logs of a sample shop to the topic pods')
     .option('--json', 'print events as JSON, one per line')
     .option('--verbose', 'also show all other log lines of the processes')
     .helpOption('-h, --help', 'show this text');

@@ -23,11 +23,7 @@ export async function podLogRequests(endMs = Date.now()): Promise<string[]> {
   const recorded = brotliDecompressSync(await readFile(RECORDING)).toString();
   const last = (recorded.match(UNIX_TIME) ?? []).reduce((most, time) => Math.max(most, Number(time)), 0);
   const seconds = Math.floor(endMs / 1000) - 1 - last;
-  const requests = recorded
-    .replace(UNIX_TIME, (time) => String(Number(time) + seconds))
-    .replace(WRITTEN_TIME, (time) => shifted(time, seconds))
-    .trim()
-    .split('\n');
+  const requests = movedBy(recorded, seconds).trim().split('\n');
   return Array.from({ length: Math.ceil(requests.length / REQUESTS_JOINED) }, (_, at) => {
     const joined = requests.slice(at * REQUESTS_JOINED, (at + 1) * REQUESTS_JOINED);
     const resourceLogs = joined.flatMap(
@@ -36,6 +32,12 @@ export async function podLogRequests(endMs = Date.now()): Promise<string[]> {
     return JSON.stringify({ resourceLogs });
   });
 }
+
+/** Moves all times in OTLP's JSON, also those inside the lines. */
+export const movedBy = (json: string, seconds: number): string =>
+  json
+    .replace(UNIX_TIME, (time) => String(Number(time) + seconds))
+    .replace(WRITTEN_TIME, (time) => shifted(time, seconds));
 
 /** Moves a time in UTC, and keeps its layout. */
 function shifted(time: string, seconds: number): string {
@@ -51,11 +53,17 @@ function shifted(time: string, seconds: number): string {
 export async function sendPodLogs(api: string, bodies: string[], topic = POD_LOGS_TOPIC): Promise<void> {
   await using client = new LogClient({ target: api });
   await client.createTopic(topic, { signal: AbortSignal.timeout(SEND_TIMEOUT_MS) });
+  for (const body of bodies) await postPodLogs(api, body, topic, AbortSignal.timeout(SEND_TIMEOUT_MS));
+}
+
+export async function postPodLogs(
+  api: string,
+  body: string,
+  topic: string,
+  signal: AbortSignal,
+): Promise<void> {
   const headers = { 'content-type': 'application/json', 'dlog-topic': topic };
-  for (const body of bodies) {
-    const signal = AbortSignal.timeout(SEND_TIMEOUT_MS);
-    const answer = await fetch(`${api}/v1/logs`, { method: 'POST', headers, body, signal });
-    const text = await answer.text();
-    if (!answer.ok) throw new Error(`the logger answered ${answer.status}: ${text}`);
-  }
+  const answer = await fetch(`${api}/v1/logs`, { method: 'POST', headers, body, signal });
+  const text = await answer.text();
+  if (!answer.ok) throw new Error(`the logger answered ${answer.status}: ${text}`);
 }

@@ -6,6 +6,7 @@ import { messageOf } from '../errors.ts';
 import { asSettingError } from '../lib/program.ts';
 import { ManagedProcess, type Program } from './child.ts';
 import { membersIn, ownConsul, runningConsul, type StackConsul } from './consul.ts';
+import { runDemo } from './demo.ts';
 import { type Emit, meaningOf, type ReadyEvent, type StackEvent } from './events.ts';
 import type { StackFlags } from './flags.ts';
 import {
@@ -21,7 +22,7 @@ import {
   type StackData,
 } from './layout.ts';
 import { takeoverOf } from './logger-api.ts';
-import { POD_LOGS_TOPIC, podLogRequests, sendPodLogs } from './pod-logs.ts';
+import { POD_LOGS_TOPIC } from './pod-logs.ts';
 
 const PRODUCER = 'producer';
 const RESTART_MS = 1_000;
@@ -45,6 +46,7 @@ export class Stack {
   readonly #serving = new Set<string>();
   readonly #startFailed = Promise.withResolvers<never>();
   readonly #allServe = Promise.withResolvers<void>();
+  readonly #stopped = new AbortController();
   #layout: Layout | null = null;
   #data: StackData | null = null;
   #consul: Promise<StackConsul> | null = null;
@@ -93,8 +95,7 @@ export class Stack {
     }
     await this.#untilAllServe();
     this.#open(this.#ready(layout, this.#data, await this.#consul));
-    const [first] = layout.loggers;
-    if (this.#flags.demo && first) await this.#storeDemo(apiOf(first));
+    if (this.#flags.demo) void this.#runDemo(layout);
   }
 
   /** Stops all processes, the producer first, and removes temporary data. Resolves when all have ended. */
@@ -139,12 +140,11 @@ export class Stack {
     }
   }
 
-  async #storeDemo(api: string): Promise<void> {
+  async #runDemo({ loggers }: Layout): Promise<void> {
     try {
-      await sendPodLogs(api, await podLogRequests());
-      this.#note(`the shop's logs are stored: ${api}/?topic=${POD_LOGS_TOPIC}#logs`);
+      await runDemo(loggers.map(apiOf), (message) => this.#note(message), this.#stopped.signal);
     } catch (error) {
-      if (!this.#stopping) this.#note(`the shop's logs were not all stored: ${messageOf(error)}`);
+      if (!this.#stopping) this.#note(`the shop's logs have stopped: ${messageOf(error)}`);
     }
   }
 
@@ -266,6 +266,7 @@ export class Stack {
   }
 
   async #stop(reason: string): Promise<void> {
+    this.#stopped.abort();
     for (const timer of this.#restarts) clearTimeout(timer);
     this.#open({ event: 'stopping', reason });
     await this.#producer?.stop();

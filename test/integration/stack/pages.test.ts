@@ -6,7 +6,8 @@ import { runPage } from './run-page.ts';
 
 test('README.md', async () => {
   const [errors = ''] = await runPage('README.md', { demo: true });
-  assert.equal(errors.match(/^\{.*KeyError/gm)?.length, POD_LOGS.rollout.errors);
+  // The cart keeps failing after the recording.
+  assert.ok(errors.match(/^\{.*KeyError/gm)?.length >= POD_LOGS.rollout.errors, errors);
 });
 
 test('docs/tutorial/get-started.md', async () => {

@@ -58,18 +58,31 @@ test('another logger replaces a killed leader, no message is lost, and all proce
   assert.equal(existsSync(ready.data), false);
 });
 
-test('--demo stores the shop’s logs with present times, and leaves the default topic alone', async (t) => {
+/** From the second of the recording's first line to its end. */
+const RECORDED_SECONDS = 618;
+
+test('--demo stores the shop’s logs with present times, continues them, and leaves the default topic alone', async (t) => {
   const stack = new StackProcess(t, ['--nodes', '2', '--rate', '20', '--demo']);
-  const [{ api }] = (await stack.event('ready')).loggers;
+  const { loggers } = await stack.event('ready');
+  const [{ api }] = loggers;
   const { message } = await stack.event('note', ({ message }) => message.startsWith("the shop's logs"));
   assert.equal(message, `the shop's logs are stored: ${api}/?topic=pods#logs`);
-  await eventually('all lines are found in the last 12 minutes', async () => {
-    const since = new Date(Date.now() - 12 * 60_000).toISOString();
-    const answer = await fetch(`${api}/api/v1/topics/pods/search/counts?since=${since}`);
-    return (await answer.json()).matches === POD_LOGS.lines + DEPOT.lines;
+  const found = async (path: string) => (await fetch(`${api}/api/v1/topics/pods/search${path}`)).json();
+  const [first] = (await (await fetch(`${api}/api/v1/topics/pods/search?limit=1`)).text()).split('\n');
+  const firstMs = Date.parse(JSON.parse(JSON.parse(first).value).time);
+  const endMs = 1000 * (Math.floor(firstMs / 1000) + RECORDED_SECONDS);
+  await eventually('all recorded lines are found in the last 12 minutes', async () => {
+    return (await found(`/counts?since=12m&until=${endMs}`)).matches === POD_LOGS.lines + DEPOT.lines;
   });
   await stack.event('sent', ({ message }) => numberIn(message) >= 20);
   assertEveryNumberOnce(await recordsUpTo([api], 20));
+  const { id } = stack.events.findLast(({ event }) => event === 'leader');
+  process.kill(loggers.find((logger) => logger.id === id).pid, 'SIGKILL');
+  await stack.event('restarted');
+  const laterMs = Date.now() + 1000;
+  await eventually('the lines continue after the loss of the leader', async () => {
+    return (await found(`/counts?since=${laterMs}`).catch(() => null))?.matches > 0;
+  });
   assert.ok(!stack.events.some((event) => event.event === 'record' && event.topic === 'pods'));
 });
 

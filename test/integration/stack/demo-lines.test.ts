@@ -1,0 +1,61 @@
+// The demo shows its incident for as long as it runs. Time is simulated.
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { DemoLines } from '../../../src/stack/demo-lines.ts';
+import { podLogRequests, sendPodLogs } from '../../../src/stack/pod-logs.ts';
+import { FAILURES } from '../../fixtures/failures/depot.ts';
+import { startApi } from '../../support/api.ts';
+import { TestLogger } from '../../support/test-logger.ts';
+
+const MINUTE_MS = 60_000;
+const START_MS = Date.now() - 26 * 60 * MINUTE_MS;
+const requests = await podLogRequests(START_MS);
+const lines = new DemoLines(requests, START_MS);
+const msOf = (minutes: number) => START_MS + minutes * MINUTE_MS;
+
+test('the same workloads are in trouble after minutes, an hour and a day', async (t) => {
+  const logger = Object.assign(await TestLogger.open(), { nowMs: START_MS });
+  const { url } = await startApi(t, { logger, limits: { bodyBytes: 2 ** 23, recordBytes: 2 ** 20 } });
+  async function listed(minutes: number) {
+    const answer = await fetch(`${url}/api/v1/search/trouble?topic=pods&timeout=30s&until=${msOf(minutes)}`);
+    const { trouble, complete, checked } = await answer.json();
+    assert.ok(complete, checked);
+    for (const { name, cause } of FAILURES) {
+      const row = trouble.find(({ workload }) => workload === name);
+      assert.match(`${row?.problem} ${row?.cause}`, cause, `${name} after ${minutes} minutes`);
+    }
+    return trouble.map(({ workload, urgency }) => `${workload} ${urgency}`).sort();
+  }
+  await sendPodLogs(url, requests);
+  const critical = ['catalog', 'ledger', 'migrate', 'notifier', 'pricing', 'thumbnails', 'uploader'];
+  const warning = ['billing', 'cart', 'gateway', 'ingress-nginx', 'operator'];
+  const expected = [
+    ...critical.map((name) => `${name} critical`),
+    ...warning.map((name) => `${name} warning`),
+  ];
+  let sent = 0;
+  for (const minutes of [0, 1, 2, 5, 13, 60, 25 * 60]) {
+    // Of the day, only the last hour is stored, as after a laptop has slept.
+    for (sent = Math.max(sent, minutes - 65); sent < minutes; sent++) {
+      logger.nowMs = msOf(sent + 1);
+      await sendPodLogs(url, [lines.requestOf(msOf(sent), msOf(sent + 1))]);
+    }
+    assert.deepEqual(await listed(minutes), expected.toSorted(), `after ${minutes} minutes`);
+  }
+});
+
+test('each line is written once, in its second, however the time is divided', () => {
+  const recordsOf = (sinceMs: number, untilMs: number) =>
+    JSON.parse(lines.requestOf(sinceMs, untilMs)).resourceLogs;
+  const parts = [];
+  for (let sinceMs = msOf(57); sinceMs < msOf(62); sinceMs += 1500) {
+    const part = recordsOf(sinceMs, sinceMs + 1500);
+    for (const { scopeLogs } of part) {
+      const timeMs = Number(scopeLogs[0].logRecords[0].timeUnixNano.slice(0, -6));
+      assert.ok(timeMs > sinceMs - 1000 && timeMs < sinceMs + 1500);
+    }
+    parts.push(...part);
+  }
+  assert.deepEqual(parts, recordsOf(msOf(57), msOf(62)));
+  assert.ok(parts.length > 300 && parts.length < 15 * 300, `${parts.length} lines in five minutes`);
+});
