@@ -1,17 +1,19 @@
 // Continues the demo's recording without end: each running pod repeats a part of what it wrote. So the broken workloads stay broken,
 // and the healthy ones do not fall silent.
-import { movedBy } from './pod-logs.ts';
+import { movedBy, podLogRequests } from './pod-logs.ts';
 
 /** OTLP's JSON, as far as it is read here. */
 interface Attribute {
   readonly key: string;
   readonly value: { readonly stringValue?: string };
 }
+interface LogRecord {
+  readonly timeUnixNano: string;
+  readonly body: Attribute['value'];
+}
 interface ResourceLogs {
   readonly resource: { readonly attributes: readonly Attribute[] };
-  readonly scopeLogs: readonly {
-    readonly logRecords: readonly { readonly timeUnixNano: string; readonly body: Attribute['value'] }[];
-  }[];
+  readonly scopeLogs: readonly { readonly logRecords: readonly LogRecord[] }[];
 }
 
 interface Line {
@@ -35,10 +37,9 @@ interface Loop {
 
 /** The shop after the rollout of cart, and before the slow minute. */
 const SHOP = { since: -235, until: -185 };
-/** A card was declined in this second. Repeated in each round, that would be a steady failure of the healthy checkout. */
-const DECLINED_SECOND = -207;
 /** In this period, only the new pods of the depot ran. */
 const DEPOT = { since: -50, until: 0 };
+const DECLINED_KEPT = 4;
 const RESTART_SECONDS = 120;
 /** The trouble list forgets a failed Job after a day, so somebody keeps trying it. */
 const JOB = { pod: 'migrate-vdrv7', object: '"object":"Job/migrate"', seconds: 3600 };
@@ -104,10 +105,7 @@ function loopsOf(lines: readonly Line[]): Loop[] {
   const crashing = new Set(
     depot.filter(({ text }) => text.includes('"reason":"BackOff"')).map(({ pod }) => pod),
   );
-  const shop = lines.filter(
-    ({ namespace, pod, second }) =>
-      namespace !== 'depot' && !pod?.startsWith('invoices-') && second !== DECLINED_SECOND,
-  );
+  const shop = lines.filter(({ namespace, pod }) => namespace !== 'depot' && !pod?.startsWith('invoices-'));
   const running = depot.filter(({ pod }) => !crashing.has(pod));
   return [
     steadyLoopOf(shop, SHOP),
@@ -117,11 +115,26 @@ function loopsOf(lines: readonly Line[]): Loop[] {
   ];
 }
 
+/**
+ * Bodies for `POST /v1/logs`, with which the demo begins. The recorded checkout prints an exception for each declined card. That is
+ * just above the share that the trouble list takes for noise, so only the first few are kept.
+ */
+export async function demoRequests(endMs: number): Promise<string[]> {
+  let declined = 0;
+  const isKept = ({ body }: LogRecord): boolean =>
+    !body.stringValue?.includes('Could not place order') || ++declined <= DECLINED_KEPT;
+  return (await podLogRequests(endMs)).map((request) =>
+    JSON.stringify(JSON.parse(request), (key, value) =>
+      key === 'logRecords' ? value.filter(isKept) : value,
+    ),
+  );
+}
+
 export class DemoLines {
   readonly #endSecond: number;
   readonly #loops: readonly Loop[];
 
-  /** Takes the result of `podLogRequests(endMs)`. */
+  /** Takes the result of `demoRequests(endMs)`. */
   constructor(requests: readonly string[], endMs: number) {
     this.#endSecond = Math.floor(endMs / 1000);
     const lines = requests.flatMap((request) => linesOf(request, this.#endSecond));

@@ -2,8 +2,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { LogClient } from '../client/index.ts';
 import { messageOf } from '../errors.ts';
-import { DemoLines } from './demo-lines.ts';
-import { POD_LOGS_TOPIC, podLogRequests, postPodLogs } from './pod-logs.ts';
+import { DemoLines, demoRequests } from './demo-lines.ts';
+import { POD_LOGS_TOPIC, postPodLogs } from './pod-logs.ts';
 
 /** Several hours of the demo's lines. */
 const RETENTION_BYTES = 128 * 2 ** 20;
@@ -40,7 +40,7 @@ export async function runDemo(
     persistently((api, inTime) => postPodLogs(api, body, POD_LOGS_TOPIC, inTime));
 
   async function storeRecording(endMs: number): Promise<DemoLines> {
-    const requests = await podLogRequests(endMs);
+    const requests = await demoRequests(endMs);
     for (const body of requests) await store(body);
     return new DemoLines(requests, endMs);
   }

@@ -1,15 +1,15 @@
 // The demo shows its incident for as long as it runs. Time is simulated.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { DemoLines } from '../../../src/stack/demo-lines.ts';
-import { podLogRequests, sendPodLogs } from '../../../src/stack/pod-logs.ts';
+import { DemoLines, demoRequests } from '../../../src/stack/demo-lines.ts';
+import { sendPodLogs } from '../../../src/stack/pod-logs.ts';
 import { FAILURES } from '../../fixtures/failures/depot.ts';
 import { startApi } from '../../support/api.ts';
 import { TestLogger } from '../../support/test-logger.ts';
 
 const MINUTE_MS = 60_000;
-const START_MS = Date.now() - 26 * 60 * MINUTE_MS;
-const requests = await podLogRequests(START_MS);
+const START_MS = Date.UTC(2026, 0, 31, 12, 5, 41);
+const requests = await demoRequests(START_MS);
 const lines = new DemoLines(requests, START_MS);
 const msOf = (minutes: number) => START_MS + minutes * MINUTE_MS;
 
@@ -24,7 +24,11 @@ test('the same workloads are in trouble after minutes, an hour and a day', async
       const row = trouble.find(({ workload }) => workload === name);
       assert.match(`${row?.problem} ${row?.cause}`, cause, `${name} after ${minutes} minutes`);
     }
-    return trouble.map(({ workload, urgency }) => `${workload} ${urgency}`).sort();
+    // The mailer's flood has ended, and is not repeated.
+    return trouble
+      .filter(({ workload, ended }) => workload !== 'mailer' || ended === undefined)
+      .map(({ workload, urgency }) => `${workload} ${urgency}`)
+      .sort();
   }
   await sendPodLogs(url, requests);
   const critical = ['catalog', 'ledger', 'migrate', 'notifier', 'pricing', 'thumbnails', 'uploader'];
@@ -34,7 +38,7 @@ test('the same workloads are in trouble after minutes, an hour and a day', async
     ...warning.map((name) => `${name} warning`),
   ];
   let sent = 0;
-  for (const minutes of [0, 1, 2, 5, 13, 60, 25 * 60]) {
+  for (const minutes of [0, 1, 2, 3, 4, 13, 60, 25 * 60]) {
     // Of the day, only the last hour is stored, as after a laptop has slept.
     for (sent = Math.max(sent, minutes - 65); sent < minutes; sent++) {
       logger.nowMs = msOf(sent + 1);

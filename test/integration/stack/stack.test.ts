@@ -60,6 +60,8 @@ test('another logger replaces a killed leader, no message is lost, and all proce
 
 /** From the second of the recording's first line to its end. */
 const RECORDED_SECONDS = 618;
+/** The demo keeps four of the errors of checkout. */
+const RECORDED_LINES = POD_LOGS.lines + DEPOT.lines - POD_LOGS.errors.checkout + 4;
 
 test('--demo stores the shop’s logs with present times, continues them, and leaves the default topic alone', async (t) => {
   const stack = new StackProcess(t, ['--nodes', '2', '--rate', '20', '--demo']);
@@ -72,7 +74,7 @@ test('--demo stores the shop’s logs with present times, continues them, and le
   const firstMs = Date.parse(JSON.parse(JSON.parse(first).value).time);
   const endMs = 1000 * (Math.floor(firstMs / 1000) + RECORDED_SECONDS);
   await eventually('all recorded lines are found in the last 12 minutes', async () => {
-    return (await found(`/counts?since=12m&until=${endMs}`)).matches === POD_LOGS.lines + DEPOT.lines;
+    return (await found(`/counts?since=12m&until=${endMs}`)).matches === RECORDED_LINES;
   });
   await stack.event('sent', ({ message }) => numberIn(message) >= 20);
   assertEveryNumberOnce(await recordsUpTo([api], 20));
