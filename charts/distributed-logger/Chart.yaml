@@ -28,6 +28,8 @@ annotations:
     - kind: removed
       description: The OpenTelemetry Collector, with collector.builtin=false, collector.extraConfig and collector.image. The chart always runs the built-in collector
     - kind: changed
+      description: Alerts always have distinct names instead of WorkloadInTrouble, and alerts.distinctNames has no effect
+    - kind: changed
       description: An upgrade from another chart version needs --reset-then-reuse-values instead of --reuse-values
     - kind: changed
       description: A rolling upgrade needs loggers of 0.11.0. Upgrade older ones to 0.11.0 first, or stop them all

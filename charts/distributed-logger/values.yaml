@@ -393,8 +393,6 @@ alerts:
   kinds: []
   # Up to 20 searches, such as {name: PaymentDeclined, query: '"card declined"', atLeast: 5, severity: critical}. A workload with at least atLeast matching lines within five minutes gets an alert with that name. atLeast is 1 by default, and severity is warning. Requires alerts.alertmanagers.
   searches: []
-  # Name the alerts by their kind and severity, such as WorkloadCrashing, so that a critical alert cannot inhibit the warnings of other workloads. If false, all are named WorkloadInTrouble.
-  distinctNames: false
   # Leave the cause out of the alerts. The cause is log text, which anyone who can read Alertmanager or its notifications can see.
   omitCause: false
   # Remote clusters whose alerts include the cause, in addition to those with sameNamespaces. "*" means all.

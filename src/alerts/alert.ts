@@ -3,26 +3,27 @@ import type { TroubleRow } from '../contract/trouble.ts';
 import { grouped, oneLine, printableLines } from '../lib/text.ts';
 import { type Names, selectorOf, termOf } from './selection.ts';
 
-const WORKLOAD_ALERT = 'WorkloadInTrouble';
 export const CUT_ALERT = 'TroubleListCut';
 const FAILING_SEARCH_ALERT = 'AlertSearchFailing';
 /** The label `kind` of the alerts of searches, whose names the user chooses. */
 export const SEARCH_KIND = 'search';
 
-/** With --distinct-names. No name has two severities, so a critical alert cannot inhibit the warnings of other workloads. */
-const DISTINCT_NAMES = {
-  crash: { critical: 'WorkloadCrashing', warning: 'WorkloadFailed' },
-  kubernetes: { critical: 'WorkloadStuck', warning: 'WorkloadFailed' },
-  requests: { warning: 'WorkloadFailingRequests' },
-  errors: { warning: 'WorkloadLoggingErrors' },
-  silence: { warning: 'WorkloadStoppedLogging' },
-} as Readonly<Record<TroubleRow['kind'], Texts>>;
+/** No name has two severities, so a critical alert cannot inhibit the warnings of other workloads. */
+const CRITICAL_NAMES = { crash: 'WorkloadCrashing', other: 'WorkloadStuck' } as const;
+const WARNING_NAMES: Readonly<Record<TroubleRow['kind'], string>> = {
+  crash: 'WorkloadFailed',
+  kubernetes: 'WorkloadFailed',
+  requests: 'WorkloadFailingRequests',
+  errors: 'WorkloadLoggingErrors',
+  silence: 'WorkloadStoppedLogging',
+};
 
-/** Those of all alerts about the trouble list. */
+/** Those of all alerts about the trouble list. The first is that of 0.11.0, whose alerts are read back to end them. */
 export const TROUBLE_ALERTS = [
-  WORKLOAD_ALERT,
+  'WorkloadInTrouble',
   CUT_ALERT,
-  ...new Set(Object.values(DISTINCT_NAMES).flatMap((names) => Object.values(names))),
+  ...Object.values(CRITICAL_NAMES),
+  ...new Set(Object.values(WARNING_NAMES)),
 ];
 
 export type Texts = Readonly<Record<string, string>>;
@@ -47,7 +48,6 @@ export interface Wording {
   readonly omitsCause: boolean;
   /** The remote clusters whose log text may be sent. */
   readonly remoteCauses?: readonly string[] | undefined;
-  readonly hasDistinctNames?: boolean;
 }
 
 export type { Names };
@@ -177,7 +177,8 @@ export function adoptedOf({ startsAt: _, endsAt: __, ...content }: Alert, wordin
 export function workloadAlertOf(row: Row, wording: Wording, nowMs: number): Content {
   const { kind, cause, query, since, example } = row;
   const severity = row.urgency;
-  const alertname = (wording.hasDistinctNames && DISTINCT_NAMES[kind][severity]) || WORKLOAD_ALERT;
+  const alertname =
+    severity === 'critical' ? CRITICAL_NAMES[kind === 'crash' ? kind : 'other'] : WARNING_NAMES[kind];
   const labels = { alertname, ...namesOf(row), kind, severity };
   const texts = {
     summary: clipped(oneLine(summaryOf(row, nowMs))),

@@ -1,10 +1,11 @@
-// Sends the ledgers' alerts to one Alertmanager. It has no queue: a round is skipped while the previous one is still being sent, and
-// each round sends the present state.
+// Sends the ledgers' alerts to one Alertmanager. It has no queue: only one delivery runs at a time, and each sends the present state.
 import { messageOf } from '../errors.ts';
 import type { Alert } from './alert.ts';
 import type { Alertmanager } from './alertmanager.ts';
+import type { Identity } from './identity.ts';
 import type { Journal } from './journal.ts';
 import type { Ledger } from './ledger.ts';
+import { Leftovers } from './leftovers.ts';
 import type { SenderMetrics } from './metrics.ts';
 
 /** Alerts in one request, as in Prometheus 2. */
@@ -16,25 +17,36 @@ type Ledgers = readonly Pick<Ledger, 'adopt' | 'outgoing'>[];
 export class Delivery {
   readonly #alertmanager: Alertmanager;
   readonly #ledgers: Ledgers;
+  readonly #identity: Identity;
+  readonly #leftovers: Leftovers;
   readonly #journal: Journal;
   readonly #metrics: SenderMetrics;
   readonly #deliveredEnds = new WeakSet<Alert>();
   #adoption: Promise<void> | null = null;
   #running: Promise<void> | null = null;
 
-  constructor(alertmanager: Alertmanager, ledgers: Ledgers, journal: Journal, metrics: SenderMetrics) {
+  constructor(
+    alertmanager: Alertmanager,
+    ledgers: Ledgers,
+    identity: Identity,
+    journal: Journal,
+    metrics: SenderMetrics,
+  ) {
     this.#alertmanager = alertmanager;
     this.#ledgers = ledgers;
+    this.#identity = identity;
+    this.#leftovers = new Leftovers(alertmanager, identity);
     this.#journal = journal;
     this.#metrics = metrics;
     metrics.deliveryFailures.labels(alertmanager.url).inc(0);
   }
 
-  /** Gives the ledgers the alerts of an earlier sender. It reads them once, or again after a failure. */
+  /** Gives the ledgers the alerts of an earlier sender. It reads them once, or again after a failure. The identity must be known. */
   adopt(): Promise<void> {
     this.#adoption ??= this.#alertmanager.active().then(
       (alerts) => {
-        for (const ledger of this.#ledgers) ledger.adopt(alerts);
+        for (const ledger of this.#ledgers) ledger.adopt(this.#identity.ownOf(alerts));
+        this.#leftovers.watch(alerts);
       },
       (error: unknown) => {
         this.#adoption = null;
@@ -42,6 +54,10 @@ export class Delivery {
       },
     );
     return this.#adoption;
+  }
+
+  countList(): void {
+    this.#leftovers.countList();
   }
 
   /** Never rejects. */
@@ -61,9 +77,12 @@ export class Delivery {
   async #send(): Promise<void> {
     const { url } = this.#alertmanager;
     // A proxy may allow only posts, so a failed read does not stop the delivery.
-    const unread = await this.adopt().then(() => null, messageOf);
+    const { leftovers, unread } = await this.#read().then(
+      (due) => ({ leftovers: due, unread: null }),
+      (error: unknown) => ({ leftovers: [], unread: messageOf(error) }),
+    );
     try {
-      await this.#post();
+      await this.#post(leftovers);
       this.#metrics.delivering.labels(url).set(1);
       const limitation = unread === null ? '' : `, but cannot read earlier alerts back: ${unread}`;
       this.#journal.note(url, `Delivering alerts to ${url}${limitation}`);
@@ -74,11 +93,17 @@ export class Delivery {
     }
   }
 
-  async #post(): Promise<void> {
+  async #read(): Promise<Alert[]> {
+    if (this.#identity.isKnown) await this.adopt();
+    return await this.#leftovers.due();
+  }
+
+  async #post(leftovers: readonly Alert[]): Promise<void> {
     const outgoing = this.#ledgers.map((ledger) => ledger.outgoing(Date.now()));
     const firing = outgoing.flatMap((one) => one.firing);
     const resolved = outgoing.flatMap((one) => one.resolved);
-    const alerts = [...firing, ...resolved.filter((alert) => !this.#deliveredEnds.has(alert))];
+    const own = [...firing, ...resolved.filter((alert) => !this.#deliveredEnds.has(alert))];
+    const alerts = [...own.map((alert) => this.#identity.labeled(alert)), ...leftovers];
     // An empty request shows a wrong address or token before the first alert depends on it.
     for (let at = 0; at === 0 || at < alerts.length; at += BATCH)
       await this.#alertmanager.post(alerts.slice(at, at + BATCH));

@@ -1,5 +1,6 @@
 // Decides which alerts fire. An alert ends only on evidence that its problem has ended, and keeps its labels until then.
 // Time is counted in rounds, each of which has one trouble list or a failed search.
+import { PATIENCE_MS } from '../contract/pod-states.ts';
 import { TROUBLE_KINDS, type TroubleRow, URGENCIES } from '../contract/trouble.ts';
 import { grouped } from '../lib/text.ts';
 import {
@@ -19,7 +20,7 @@ import {
 import type { List } from './lists.ts';
 
 /** Alertmanager resolves an alert by itself if it is not sent again for this long. That is enough to reschedule or repair the sender. */
-const LIFETIME_MS = 3_600_000;
+export const LIFETIME_MS = 3_600_000;
 /** An end lies this far in the past. Otherwise an Alertmanager whose clock is behind would keep the later end that it already has. */
 const SKEW_MS = 30_000;
 
@@ -36,6 +37,9 @@ export const ROUNDS = {
 
 /** A problem that is older when it is first listed comes from late lines, and the lines that end it may be just behind. */
 const FRESH_MS = 2 * 60_000;
+
+/** The line that says that a workload is down may be stored this much later than its stuck pods become a warning. */
+const OUTAGE_LAG_MS = 60_000;
 
 /** Each round begins this many suspects further down the list. */
 const SUSPECTS_STEP = 10;
@@ -68,6 +72,12 @@ const rankOf = (kind = ''): number => (TROUBLE_KINDS as readonly string[]).index
 function hides(row: Row, { kind, severity = '' }: Texts): boolean {
   const excess = URGENCIES.indexOf(row.urgency) - (URGENCIES as readonly string[]).indexOf(severity);
   return excess > 0 || (excess === 0 && rankOf(row.kind) < rankOf(kind));
+}
+
+/** Such a warning waits, so that an outage gives one notification instead of two. */
+function mayTurnCritical({ kind, urgency, since }: Row, nowMs: number): boolean {
+  const overdueMs = nowMs - since - PATIENCE_MS;
+  return kind === 'kubernetes' && urgency === 'warning' && overdueMs >= 0 && overdueMs < OUTAGE_LAG_MS;
 }
 
 export class Ledger {
@@ -219,7 +229,7 @@ export class Ledger {
     const counts = this.#countsBySeverity();
     let leftOut = 0;
     for (const row of rows) {
-      if (!this.#needsAlert(row)) continue;
+      if (!this.#needsAlert(row) || mayTurnCritical(row, nowMs)) continue;
       const isConfirmed = this.#isRecovered && (this.#listedBefore?.has(workloadKeyOf(row)) ?? true);
       if (row.since < nowMs - FRESH_MS && !isConfirmed) continue;
       const severity = row.urgency;

@@ -6,6 +6,8 @@ export type Names = { readonly [Name in 'cluster' | 'namespace' | 'workload']?: 
 
 /** While a node is drained, the loggers and the Consul servers report the member that is missing. */
 const MAINTENANCE_MS = 15 * 60_000;
+/** A pod with a local volume waits for its node, and then needs a while to become ready. All of that counts as one problem. */
+const WAITING = /^(?:cannot be scheduled|cannot start|is not ready|fails its probe|has no ready pod)/;
 const OWN_SUFFIXES = ['', '-consul', '-collector', '-events', '-producer'];
 
 export const termOf = (field: string, value: string): string =>
@@ -93,8 +95,7 @@ export class Selection {
   mayBeMaintenance({ namespace, workload, kind, problem, since }: TroubleRow, nowMs: number): boolean {
     const [ownNamespace, name] = this.#loggers;
     const isOwn = namespace === ownNamespace && OWN_SUFFIXES.some((end) => workload === name + end);
-    // A pod with a local volume waits for its node.
-    const isExpected = kind === 'errors' || problem.startsWith('cannot be scheduled');
+    const isExpected = kind === 'errors' || WAITING.test(problem);
     return isOwn && isExpected && nowMs - since < MAINTENANCE_MS;
   }
 }

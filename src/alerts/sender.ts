@@ -4,6 +4,7 @@ import { messageOf } from '../errors.ts';
 import { bit } from '../lib/metrics.ts';
 import type { Alertmanager } from './alertmanager.ts';
 import { Delivery } from './delivery.ts';
+import type { Identity } from './identity.ts';
 import type { Journal } from './journal.ts';
 import { Ledger, type Policy } from './ledger.ts';
 import type { Lists } from './lists.ts';
@@ -16,6 +17,7 @@ export interface SenderParts {
   readonly lists: Lists;
   readonly searches?: readonly Matches[];
   readonly alertmanagers: readonly Alertmanager[];
+  readonly identity: Identity;
   readonly policy: Policy;
   readonly journal: Journal;
   readonly metrics: SenderMetrics;
@@ -30,7 +32,7 @@ export class Sender {
   #adoption: Promise<void> | null = null;
 
   constructor(parts: SenderParts) {
-    const { alertmanagers, searches = [], policy, journal, metrics } = parts;
+    const { alertmanagers, searches = [], identity, policy, journal, metrics } = parts;
     this.#parts = parts;
     this.#ledger = new Ledger(policy);
     this.#searchAlerts = new SearchAlerts(
@@ -39,11 +41,13 @@ export class Sender {
     );
     this.#searches = new Searches(searches, this.#searchAlerts, journal, metrics);
     const ledgers = [this.#ledger, this.#searchAlerts];
-    this.#deliveries = alertmanagers.map((one) => new Delivery(one, ledgers, journal, metrics));
+    this.#deliveries = alertmanagers.map((one) => new Delivery(one, ledgers, identity, journal, metrics));
   }
 
   /** Resolves after the trouble list, with promises for the deliveries. Rejects only if the selection is an invalid query. */
   async round(): Promise<Promise<void>[]> {
+    if (!this.#parts.identity.isKnown && !(await this.#identify()))
+      return this.#deliveries.map((delivery) => delivery.send());
     // Earlier alerts keep their labels and their places. One replica is enough to learn them, and the deliveries report failures.
     this.#adoption ??= Promise.any(this.#deliveries.map((delivery) => delivery.adopt())).catch(() => {});
     await this.#adoption;
@@ -55,7 +59,32 @@ export class Sender {
     });
     await listed;
     this.#count();
-    return [...this.#deliveries.map((delivery) => delivery.send()), ...searched];
+    // A search may have started a delivery that lacks this list's alerts.
+    return [...this.#deliveries.map((delivery) => delivery.sendAgain()), ...searched];
+  }
+
+  /** No alert can start or be adopted before this has succeeded. */
+  async #identify(): Promise<boolean> {
+    const { identity, searches = [], metrics } = this.#parts;
+    try {
+      await identity.learn();
+    } catch (error) {
+      this.#hold(error);
+      for (const { search } of searches) {
+        this.#searchAlerts.hold(search, null, Date.now());
+        metrics.searchWorking.labels(search.name).set(0);
+      }
+    }
+    return identity.isKnown;
+  }
+
+  #hold(error: unknown): void {
+    const { journal, metrics } = this.#parts;
+    this.#ledger.hold();
+    this.#searches.loggersWork = false;
+    metrics.searching.set(0);
+    metrics.searchFailures.inc();
+    journal.note('search', `Cannot search, so all alerts stay as they are: ${messageOf(error)}`);
   }
 
   #count(): void {
@@ -67,17 +96,14 @@ export class Sender {
     try {
       const list = await lists.all();
       this.#ledger.update(list, Date.now());
+      for (const delivery of this.#deliveries) delivery.countList();
       this.#searches.loggersWork = true;
       metrics.searching.set(1);
       metrics.whole.set(bit(list.isWhole));
       journal.note('search', `Checking the trouble list${list.isWhole ? '' : ', which is incomplete'}`);
     } catch (error) {
       if (error instanceof ClientError && error.code === 'invalid-query') throw error;
-      this.#ledger.hold();
-      this.#searches.loggersWork = false;
-      metrics.searching.set(0);
-      metrics.searchFailures.inc();
-      journal.note('search', `Cannot search, so all alerts stay as they are: ${messageOf(error)}`);
+      this.#hold(error);
       return;
     }
     await this.#recheck();

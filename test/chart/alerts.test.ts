@@ -13,6 +13,7 @@ import {
   manifests,
   render,
   renderText,
+  runHelm,
 } from '../support/tools.ts';
 import { merged } from '../support/values.ts';
 
@@ -212,6 +213,17 @@ test('Prometheus scrapes it, and expects it only if it is enabled', async () => 
     );
     const job = find(objects, 'PodMonitor', SENDER)?.spec.podMetricsEndpoints[0].relabelings[0].replacement;
     assert.equal(job, replicas === 0 ? undefined : SENDER);
+  }
+});
+
+test('alerts.distinctNames of 0.11.0 changes nothing, and the notes say so if it is false', async () => {
+  const usual = argumentsOf(await rendered(PODS));
+  for (const distinctNames of [true, false]) {
+    const values = merged(ALERTS, { ...COLLECTED, alerts: { distinctNames } });
+    assert.deepEqual(argumentsOf(await rendered(PODS, values)), usual);
+    const flags = Object.entries(values).map(([name, one]) => `--set-json=${name}=${JSON.stringify(one)}`);
+    const output = await runHelm(['install', NAME, chartDirectory, '--dry-run=client', ...flags]);
+    assert.equal(output.includes('alerts.distinctNames=false has no effect'), !distinctNames);
   }
 });
 

@@ -364,7 +364,6 @@ export const SWITCHES: Readonly<Record<string, Switch>> = {
     [{ name: 'Oom', query: 'oom' }],
     '- --search=name=Oom,atLeast=1,severity=warning,query=oom',
   ),
-  'alerts.distinctNames': ofAlerts(true, '- --distinct-names'),
   'alerts.remoteCauses': ofAlerts(['prod'], '- --remote-cause=prod'),
   'alerts.headers': ofAlerts({ 'X-Scope-OrgID': 'shop' }, "- '--alertmanager-header=X-Scope-OrgID: shop'"),
   'alerts.omitCause': ofAlerts(true, '- --omit-cause'),

@@ -239,6 +239,7 @@ describe('the values of the chart', () => {
     const withoutDefault = [
       'enabled',
       'valuesRevision',
+      'alerts.distinctNames',
       'collector.builtin',
       'collector.image',
       'collector.extraConfig',

@@ -24,6 +24,7 @@ export const BREAKS: readonly Break[] = [
   { note: 'OpenTelemetry Collector', lost: { packageParts: /^npm run test:opentelemetry$/ } },
   { note: 'A search or Loki query without a topic', lost: {} },
   { note: 'has no `share`, instead of 0', lost: {} },
+  { note: '`WorkloadInTrouble`', lost: {} },
   { note: 'restores the newest backup', lost: { variables: /DLOG_AUTO_RESTORE is "false"/ } },
 ];
 

@@ -8,6 +8,8 @@ const CREDENTIALS = 'src/cli/commands/alerts-credentials.ts';
 const DELIVERY = 'src/alerts/delivery.ts';
 const JOURNAL = 'src/alerts/journal.ts';
 const LEDGER = 'src/alerts/ledger.ts';
+const IDENTITY = 'src/alerts/identity.ts';
+const LEFTOVERS = 'src/alerts/leftovers.ts';
 const LISTS = 'src/alerts/lists.ts';
 const MATCHES = 'src/alerts/matches.ts';
 const SEARCH_ALERTS = 'src/alerts/search-alerts.ts';
@@ -65,7 +67,7 @@ export const ALERT_MUTANTS = mutantsOf({
     lists,
   ],
 
-  'alerts: a failed search lets alerts expire': [SENDER, '      this.#ledger.hold();\n', '', sender],
+  'alerts: a failed search lets alerts expire': [SENDER, '    this.#ledger.hold();\n', '', sender],
   'alerts: an invalid selection is retried forever': [
     SENDER,
     "error.code === 'invalid-query'",
@@ -107,8 +109,8 @@ export const ALERT_MUTANTS = mutantsOf({
   ],
   'alerts: a failed read stops the delivery': [
     DELIVERY,
-    '.then(() => null, messageOf)',
-    '.then(() => null)',
+    '(error: unknown) => ({ leftovers: [], unread: messageOf(error) }),',
+    '',
     sender,
   ],
   'alerts: an end counts as delivered before it is accepted': [
@@ -119,6 +121,14 @@ export const ALERT_MUTANTS = mutantsOf({
   ],
   'alerts: a wrong address shows only with the first alert': [DELIVERY, 'at === 0 || ', '', sender],
   'alerts: a failed delivery looks healthy': [DELIVERY, '.labels(url).set(0)', '.labels(url).set(1)', sender],
+
+  "alerts: another install's alerts are adopted": [IDENTITY, 'install === this.#install ?', 'true ?', sender],
+  'alerts: an alert that another sender still sends is ended': [
+    LEFTOVERS,
+    '[labels, endsAt]',
+    'labels',
+    sender,
+  ],
 
   'alerts: a redirect counts as delivered': [
     ALERTMANAGER,

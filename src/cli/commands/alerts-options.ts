@@ -117,10 +117,7 @@ export const withAlertOptions = <Values extends unknown[], Options extends Optio
       `also alert on each workload whose lines match a query often enough within five minutes, as in 'name=PaymentDeclined,atLeast=5,severity=critical,query="card declined"'; the query comes last; repeatable (default: atLeast=1,severity=warning)`,
       all(search),
     )
-    .option(
-      '--distinct-names',
-      'name the alerts by their kind and severity (default: all are WorkloadInTrouble)',
-    )
+    .addOption(new Option('--distinct-names', 'has no effect; commands for 0.11.0 have it').hideHelp())
     .option('--omit-cause', 'leave the cause, which is log text, out of the alerts')
     .option(
       '--remote-cause <cluster>',
@@ -139,7 +136,7 @@ export const withAlertOptions = <Values extends unknown[], Options extends Optio
     )
     .option(
       '--sender <name>',
-      'name by which this sender finds its own alerts after a restart; it must be unique among the senders of an Alertmanager (default: a hash of the address of the loggers and the selection)',
+      'name by which this sender finds its own alerts after a restart; it must be unique among the senders for the same loggers (default: a hash of the address of the loggers and the selection)',
       senderName,
     )
     .option(

@@ -4,6 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import {
   Alertmanager,
   createSenderMetrics,
+  Identity,
   Journal,
   Lists,
   Matches,
@@ -18,6 +19,7 @@ import { PODS_TOPIC, REMOTE_TOPICS } from '../../contract/rbac.ts';
 import { TROUBLE_KINDS } from '../../contract/trouble.ts';
 import { messageOf } from '../../errors.ts';
 import type { HostPort } from '../../lib/addresses.ts';
+import { deadlineSignal } from '../../lib/deadline.ts';
 import { type Probes, startProbes } from '../../lib/probes.ts';
 import { VERSION } from '../../version.ts';
 import type { CommandContext } from '../context.ts';
@@ -49,7 +51,6 @@ function policyOf({ invocation }: Context, query: string): Policy {
     externalUrl: options.externalUrl,
     omitsCause: options.omitCause === true,
     remoteCauses: options.remoteCause,
-    hasDistinctNames: options.distinctNames === true,
   };
 }
 
@@ -95,6 +96,9 @@ export async function senderOf(
     searches: (options.search ?? []).map((search) => new Matches(search, client, selection, signal)),
     alertmanagers: [...new Set(options.alertmanager)].map(
       (url) => new Alertmanager(url, http, headers, signal),
+    ),
+    identity: new Identity(policy, () =>
+      client.topics({ signal: AbortSignal.any([signal, deadlineSignal(timeoutMs)]) }),
     ),
     policy,
     // An interruption aborts the requests, which is no failure.

@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { Journal } from '../../../src/alerts/journal.ts';
 import { ROUNDS } from '../../../src/alerts/ledger.ts';
+import { TAKEOVER_LISTS } from '../../../src/alerts/leftovers.ts';
 import { parseArguments } from '../../../src/cli/arguments.ts';
 import { readRemoteTokens, readTokens } from '../../../src/security/index.ts';
 import { startReceiver, startSender, startStore } from '../../support/alert-sender.ts';
@@ -206,7 +207,7 @@ test('a redirect is no delivery, and malformed or huge lists of alerts are not a
   const { url } = await startStore(t);
   const lastLineWith = async ({ flag }) => {
     const { rounds, printed } = await startSender(t, ['--url', url, flag, '--sender=one']);
-    await rounds(ROUNDS.ending);
+    await rounds(TAKEOVER_LISTS);
     return printed.at(-1);
   };
   assert.match(await lastLineWith(await startReceiver(t, () => 302)), /^Cannot deliver .*HTTP 302/);
@@ -315,7 +316,7 @@ test('remote clusters get their own alerts, and a late crash that is over gets n
 
   await t.test('their log text is sent only if that is allowed', async () => {
     const waiting = () =>
-      new PodStory('web', Date.now()).is(5, 'waiting', 'The image secret-plan is missing');
+      new PodStory('web', Date.now()).is(5, 'waiting', 'The image secret-plan is missing', 400);
     for (const name of ['local', 'prod', 'staging']) await storeIn(name, waiting());
     for (const [flags, expected] of [
       [[], 'east'],

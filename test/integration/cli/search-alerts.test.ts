@@ -50,7 +50,8 @@ test('each workload that reaches the threshold within five minutes gets one aler
   assert.deepEqual(namesOf(alerts), ['Declined cart', 'Declined late', 'Declined shell']);
   const { labels, annotations } = alerts.find((one) => one.labels.workload === 'cart');
   const names = { cluster: 'east', namespace: 'shop', workload: 'cart' };
-  assert.deepEqual(labels, { alertname: 'Declined', ...names, kind: 'search', severity: 'warning' });
+  const { install } = labels;
+  assert.deepEqual(labels, { alertname: 'Declined', ...names, kind: 'search', severity: 'warning', install });
   assert.match(
     annotations.summary,
     /^east\/shop\/cart logged 3 lines within five minutes that match Declined, most recently at [\d :-]+ UTC$/,
@@ -91,7 +92,7 @@ test('a query finds what it finds in the web UI, and an invalid one is reported 
     'Code db',
     'Either db',
     'Pasted db',
-    'WorkloadInTrouble web',
+    'WorkloadCrashing web',
   ]);
 });
 

@@ -252,13 +252,58 @@ test('a problem that is not urgent starts no alert, and keeps none alive for goo
   assert.deepEqual(rounds(1, [row('cart', 'crash', { urgency: 'none' })]), ['-cart kubernetes']);
 });
 
-test('a CronJob that keeps failing gets a critical alert beside its warning, with another distinct name', () => {
-  const { ledger, rounds } = setUp({ hasDistinctNames: true });
+test('a CronJob that keeps failing gets a critical alert beside its warning, with another name', () => {
+  const { ledger, rounds } = setUp();
   rounds(1, [row('sync', 'crash', { urgency: 'warning' })]);
   rounds(2 * ROUNDS.fading, [row('sync', 'crash', { urgency: 'critical' })]);
   assert.deepEqual(
     ledger.outgoing(NOW_MS).firing.map(({ labels }) => `${labels.alertname} ${labels.severity}`),
     ['WorkloadFailed warning', 'WorkloadCrashing critical'],
+  );
+});
+
+test('each kind and severity has its documented name', () => {
+  const namesOf = (urgency, kinds) =>
+    kinds.map((kind) => workloadAlertOf(row('cart', kind, { urgency }), POLICY, NOW_MS).labels.alertname);
+  assert.deepEqual(namesOf('critical', ['crash', 'kubernetes']), ['WorkloadCrashing', 'WorkloadStuck']);
+  assert.deepEqual(namesOf('warning', TROUBLE_KINDS), [
+    'WorkloadFailed',
+    'WorkloadFailed',
+    'WorkloadFailingRequests',
+    'WorkloadLoggingErrors',
+    'WorkloadStoppedLogging',
+  ]);
+});
+
+const stuck = (seconds: number, urgency = 'warning', kind = 'kubernetes') => [
+  row('cart', kind, { urgency, since: NOW_MS - 1000 * seconds }),
+];
+
+test('stuck pods whose workload is reported as down within a minute give only the critical alert', () => {
+  const { ledger, rounds } = setUp();
+  assert.deepEqual([...rounds(1, stuck(300)), ...rounds(1, stuck(359))], []);
+  assert.deepEqual(rounds(1, stuck(359, 'critical')), ['+cart kubernetes']);
+  rounds(5, stuck(400, 'critical'));
+  assert.deepEqual(
+    ledger.outgoing(NOW_MS).firing.map(({ labels }) => labels.alertname),
+    ['WorkloadStuck'],
+  );
+});
+
+test('no other warning waits for that', () => {
+  for (const rows of [stuck(360), stuck(299), stuck(330, 'warning', 'errors')])
+    assert.deepEqual(setUp().rounds(1, rows), [`+cart ${rows[0].kind}`]);
+});
+
+test('the warning of a workload that goes down later resolves with the critical alert', () => {
+  const { ledger, rounds } = setUp();
+  rounds(1, stuck(400));
+  rounds(100, stuck(900, 'critical'));
+  rounds(ROUNDS.ending, []);
+  const { firing, resolved } = ledger.outgoing(NOW_MS);
+  assert.deepEqual(
+    [firing, resolved.map(({ labels }) => labels.alertname)],
+    [[], ['WorkloadFailed', 'WorkloadStuck']],
   );
 });
 

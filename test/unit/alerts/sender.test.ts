@@ -3,7 +3,9 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
 import { workloadAlertOf } from '../../../src/alerts/alert.ts';
+import { Identity } from '../../../src/alerts/identity.ts';
 import { ROUNDS } from '../../../src/alerts/ledger.ts';
+import { TAKEOVER_LISTS } from '../../../src/alerts/leftovers.ts';
 import { createSenderMetrics } from '../../../src/alerts/metrics.ts';
 import { Sender } from '../../../src/alerts/sender.ts';
 import { ClientError } from '../../../src/client/index.ts';
@@ -16,10 +18,20 @@ const row = (workload: string) => ({
   ...{ since: Date.now(), cause: 'no rates', query: `workload:=${workload}` },
 });
 const listOf = (rows, more = {}) => ({ rows, suspects: [], isCut: false, isWhole: true, ...more });
-const earlier = (workload: string) => ({
-  ...workloadAlertOf(row(workload), POLICY, Date.now()),
-  startsAt: new Date().toISOString(),
-});
+/** An `install` of null gives an alert of 0.11.0. */
+function earlier(workload: string, { install = 'own', sender = 'me', minutesLeft = 59 } = {}) {
+  const { labels, annotations } = workloadAlertOf(row(workload), { ...POLICY, sender }, Date.now());
+  return {
+    labels: { ...labels, ...(install && { install }) },
+    annotations,
+    startsAt: new Date().toISOString(),
+    endsAt: new Date(Date.now() + minutesLeft * 60_000).toISOString(),
+  };
+}
+const TOPICS = [
+  { name: 'pods.shop', id: 'shop' },
+  { name: 'pods', id: 'own' },
+];
 const failure = (code: string) => async () => {
   throw new ClientError(code, code, { outcome: 'refused' });
 };
@@ -37,7 +49,15 @@ function alertmanagerWith(more = {}) {
 
 function setUp(lists, ...alertmanagers) {
   const metrics = createSenderMetrics({ version: '0', node: '0' });
-  const sender = new Sender({ lists, alertmanagers, policy: POLICY, journal: { note() {} }, metrics });
+  const identity = new Identity(POLICY, async () => (lists.topics ? await lists.topics() : TOPICS));
+  const sender = new Sender({
+    lists,
+    alertmanagers,
+    identity,
+    policy: POLICY,
+    journal: { note() {} },
+    metrics,
+  });
   async function rounds(count = 1): Promise<void> {
     for (let done = 0; done < count; done += 1) await Promise.all(await sender.round());
   }
@@ -78,10 +98,27 @@ test('an alert that a cut list leaves out survives a failed recheck, and ends wi
 });
 
 test('an Alertmanager that hangs gets no second request', async (t) => {
-  const post = t.mock.fn(() => new Promise(() => {}));
-  const { sender } = setUp({ all: async () => listOf([]) }, alertmanagerWith({ post }));
-  for (let round = 0; round < 3; round += 1) await sender.round().then(() => turn());
-  assert.equal(post.mock.callCount(), 1);
+  for (const lists of [{ all: async () => listOf([]) }, { topics: failure('no-leader') }]) {
+    const post = t.mock.fn(() => new Promise(() => {}));
+    const { sender } = setUp(lists, alertmanagerWith({ post }));
+    for (let round = 0; round < 3; round += 1) await sender.round().then(() => turn());
+    assert.equal(post.mock.callCount(), 1);
+  }
+});
+
+test('a list that arrives during a delivery is sent when that has ended', async () => {
+  const lists = { all: async () => listOf([]) };
+  const alertmanager = alertmanagerWith();
+  const { post } = alertmanager;
+  const { promise, resolve } = Promise.withResolvers();
+  alertmanager.post = (alerts) => promise.then(() => post(alerts));
+  const { sender } = setUp(lists, alertmanager);
+  await sender.round().then(() => turn());
+  lists.all = async () => listOf([row('cart')]);
+  const deliveries = await sender.round();
+  resolve();
+  await Promise.all(deliveries);
+  assert.deepEqual(alertmanager.posts, ['', '+cart']);
 });
 
 test('a failed delivery shows in the metrics, and the end of an alert is sent until it is accepted', async () => {
@@ -94,4 +131,76 @@ test('a failed delivery shows in the metrics, and the end of an alert is sent un
   alertmanager.post = post;
   await rounds(2);
   assert.deepEqual(alertmanager.posts, ['-cart', '']);
+});
+
+test('the alerts of another install are neither continued nor ended', async () => {
+  const theirs = [earlier('cart', { install: 'other' })];
+  const alertmanager = alertmanagerWith({ active: async () => theirs });
+  const lists = { all: failure('timeout') };
+  const { rounds } = setUp(lists, alertmanager);
+  await rounds();
+  lists.all = async () => listOf([]);
+  await rounds(2 * TAKEOVER_LISTS);
+  assert.equal(alertmanager.posts.join(''), '');
+});
+
+test('an alert that may be its own ends once new alerts have started, unless somebody still sends it', async () => {
+  let abandoned = [earlier('old', { install: null }), earlier('moved', { install: 'shop' })];
+  const foreign = earlier('foreign', { install: null, sender: 'other' });
+  let minutesLeft = 10;
+  const alertmanager = alertmanagerWith({
+    active: async () => [
+      ...abandoned,
+      foreign,
+      earlier('sent', { install: null, minutesLeft: ++minutesLeft }),
+    ],
+  });
+  const lists = { all: failure('timeout') };
+  const { rounds } = setUp(lists, alertmanager);
+  await rounds(2 * TAKEOVER_LISTS);
+  lists.all = async () => listOf([{ ...row('old'), since: 0 }]);
+  await rounds(TAKEOVER_LISTS - 1);
+  assert.equal(alertmanager.posts.splice(0).join(''), '');
+  const { post } = alertmanager;
+  alertmanager.post = failure('down');
+  await rounds();
+  alertmanager.post = post;
+  await rounds();
+  abandoned = [];
+  await rounds();
+  alertmanager.active = () => assert.fail('Nothing is left to read');
+  await rounds();
+  assert.deepEqual(alertmanager.posts, ['+old,-old,-moved', '+old', '+old']);
+});
+
+test('a sender that starts while the loggers are down renews only alerts that would expire, and later ends its own', async () => {
+  const active = [
+    earlier('cart', { minutesLeft: 29 }),
+    earlier('sent', { install: 'other', minutesLeft: 31 }),
+    earlier('foreign', { sender: 'other', minutesLeft: 1 }),
+  ];
+  const alertmanager = alertmanagerWith({ active: async () => active });
+  const lists = { topics: failure('no-leader'), all: async () => listOf([]) };
+  const { rounds, metrics } = setUp(lists, alertmanager);
+  await rounds();
+  // A new install has no topic for pod logs yet.
+  lists.topics = async () => [{ name: 'log', id: 'same' }];
+  await rounds();
+  assert.equal((await metrics.searching.get()).values[0].value, 0);
+  lists.topics = async () => TOPICS;
+  await rounds(ROUNDS.ending);
+  assert.deepEqual(alertmanager.posts, ['+cart', '+cart', '', '-cart']);
+});
+
+test('the label install does not depend on the topics of namespaces', async () => {
+  for (const [topics, names, expected] of [
+    [['*'], ['log', 'billing', 'pods.a', 'pods'], 'pods'],
+    [['logs*', 'remote-pods.*'], ['log', 'remote-pods.a', 'logs.a', 'logs'], 'logs'],
+  ]) {
+    const identity = new Identity({ ...POLICY, topics }, async () =>
+      names.map((name) => ({ name, id: name })),
+    );
+    await identity.learn();
+    assert.equal(identity.labeled(earlier('cart')).labels.install, expected);
+  }
 });
