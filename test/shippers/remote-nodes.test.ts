@@ -12,6 +12,7 @@ import { eventually } from '../support/eventually.ts';
 import { collectedRequest } from '../support/ingest.ts';
 import { KubeObjects, pod } from '../support/kube-objects.ts';
 import { Loggers } from '../support/loggers.ts';
+import { PodStory, storyRequestOf } from '../support/pod-story.ts';
 import { chartDirectory, render } from '../support/tools.ts';
 import { merged } from '../support/values.ts';
 import { directoryOf } from './shipping.ts';
@@ -135,4 +136,28 @@ test('the leader expects the nodes that a remote cluster lists', async (t) => {
       if (/^distributed_logger_is_leader\S* 1/m.test(await get(one.api, '/metrics'))) return one;
   });
   await shows(next.api, ['prod,a silent', 'prod,b silent', 'prod,full silent']);
+});
+
+test('a new leader does not report a recovery while a collector may still have a backlog', async (t) => {
+  const { leader } = await startCentral(t);
+  const story = new PodStory('cart', Date.now(), { node: 'a' }).every(
+    5,
+    900,
+    600,
+    'ERROR connection refused',
+  );
+  const topic = 'remote-pods.prod.{namespace}';
+  const headers = {
+    ...as('prod'),
+    'content-type': 'application/json',
+    'dlog-topic': topic,
+    'dlog-node': 'a',
+  };
+  await send(`${leader.api}/v1/logs`, { headers, body: storyRequestOf(story.lines) });
+  const listOf = async (more = '') =>
+    JSON.parse(await get(leader.api, `/api/v1/search/trouble?topic=remote-pods.*${more}`));
+  const { complete, checked } = await listOf();
+  assert.equal(complete, false);
+  assert.match(checked, /the leader is new/);
+  assert.equal((await listOf('&until=1m')).complete, true);
 });
