@@ -11,6 +11,8 @@ import type { Selection } from './selection.ts';
 export const WORKLOADS_MAX = 100;
 /** The clock of a node may be ahead. */
 const AHEAD_MS = 60_000;
+/** Lines that are stored within this time are never searched as late ones. */
+const DELAY_MS = 30_000;
 export const SEARCH_TIMEOUT_MS = 10_000;
 /** For finding the leader, and for the newest lines. */
 const RUN_TIMEOUT_MS = 3 * SEARCH_TIMEOUT_MS;
@@ -115,7 +117,7 @@ export class Matches {
         .map(([key, group]) => [key, burstOf(group, group.steps)] as const)
         .filter(([, burst]) => burst.count >= this.search.atLeast),
     );
-    const storedSince = Math.min(recentMs, stepOf(unsearchedMs - AHEAD_MS));
+    const storedSince = Math.min(recentMs + DELAY_MS, stepOf(unsearchedMs - AHEAD_MS));
     const late = await this.#late
       .addTo(bursts, { count, recent: recent.groups, nowMs, recentMs, storedSince })
       // The recent lines alert even if this fails. The message of an error may quote log text.

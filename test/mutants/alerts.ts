@@ -22,6 +22,7 @@ const lists = unit('alerts/lists');
 const sender = unit('alerts/sender');
 const searches = unit('alerts/search-alerts');
 const matches = { tests: ['test/integration/cli/search-alerts.test.ts'] };
+const late = { tests: ['test/integration/cli/late-alerts.test.ts'] };
 const whole = { tests: ['test/integration/cli/alert-sender.test.ts'] };
 
 export const ALERT_MUTANTS = mutantsOf({
@@ -281,6 +282,7 @@ export const ALERT_MUTANTS = mutantsOf({
   'alerts: a query can escape from the selection': [MATCHES, 'this.#checkedMs === null', 'false', matches],
   'alerts: the audit log matches a search': [SELECTION, ', ...this.#withoutOwnLines()', '', matches],
   'alerts: an incomplete search ends an alert': [SEARCH_ALERTS, 'gap !== null || ', '', searches],
+  'alerts: an alert ends before its late lines are examined': [SEARCH_ALERTS, 'isPending || ', '', late],
   'alerts: a backlog ends the alert of a search': [SEARCH_ALERTS, ' || recovering > 0', '', searches],
   'alerts: the alert of a late line ends at once': [
     SEARCH_ALERTS,

@@ -80,8 +80,8 @@ test('a late line alerts once with its own time, also across restarts, unless it
     ['2026-03-04T09:00:00.000Z', '2026-03-04T09:00:10.000Z'],
   );
   restart();
-  assert.deepEqual(await minutes(14), ['cart', 'edge']);
-  assert.deepEqual(await minutes(2), []);
+  assert.deepEqual(await minutes(13), ['cart', 'edge']);
+  assert.deepEqual(await minutes(3), []);
   restart();
   assert.deepEqual(await minutes(3), []);
   assert.deepEqual(started(), ['cart', 'edge']);
@@ -91,7 +91,8 @@ test('the threshold applies to the times of the lines, and joins a burst that an
   const { declines, minutes, firing, started } = await setUp(t, 5);
   for (const name of ['split', 'brief', 'apart']) await declines(name, 30, 20, 10);
   await declines('alerted', 50, 40, 30, 20, 10);
-  assert.deepEqual(await minutes(16), ['alerted']);
+  assert.deepEqual(await minutes(14), ['alerted']);
+  assert.deepEqual(await minutes(2), []);
   await declines('brief', -200, -210);
   assert.deepEqual(await minutes(2), ['brief']);
   assert.deepEqual(await minutes(20), []);
