@@ -64,9 +64,13 @@ interface Firing {
 }
 
 const workloadKeyOf = (names: Names): string => JSON.stringify(namesOf(names));
-const keyOf = (names: Names, severity = ''): string => `${severity} ${workloadKeyOf(names)}`;
+/** A workload has one alert of each class. A warning about its lines, which may be silenced, must not hide one about its pods. */
+const classOf = (severity = '', kind = ''): string =>
+  severity === 'warning' && kind !== 'crash' && kind !== 'kubernetes' ? 'lines' : severity;
+const keyOf = (names: Names, severity?: string, kind?: string): string =>
+  `${classOf(severity, kind)} ${workloadKeyOf(names)}`;
 const keyOfAlert = ({ labels }: Content): string =>
-  labels.alertname === CUT_ALERT ? CUT_ALERT : keyOf(labels, labels.severity);
+  labels.alertname === CUT_ALERT ? CUT_ALERT : keyOf(labels, labels.severity, labels.kind);
 const rankOf = (kind = ''): number => (TROUBLE_KINDS as readonly string[]).indexOf(kind);
 
 function hides(row: Row, { kind, severity = '' }: Texts): boolean {
@@ -215,7 +219,11 @@ export class Ledger {
     for (const alert of alerts) {
       const { labels } = alert.content;
       const row = byWorkload.get(workloadKeyOf(labels));
-      if (row && row.urgency === labels.severity && this.#policy.kinds.includes(row.kind))
+      if (
+        row &&
+        keyOf(row, row.urgency, row.kind) === keyOfAlert(alert.content) &&
+        this.#policy.kinds.includes(row.kind)
+      )
         this.#confirm(alert, workloadAlertOf(row, this.#policy, nowMs));
       // A workload has one row, so a worse problem hides this one.
       else if (row && hides(row, labels)) this.#confirm(alert, alert.content);
@@ -237,7 +245,7 @@ export class Ledger {
       counts.set(severity, count + 1);
       if (count >= this.#policy.limit) leftOut += 1;
       // Alertmanager skips its group_wait for an alert that has started earlier, and would notify of simultaneous crashes separately.
-      else this.#start(keyOf(row, severity), workloadAlertOf(row, this.#policy, nowMs), nowMs);
+      else this.#start(keyOf(row, severity, row.kind), workloadAlertOf(row, this.#policy, nowMs), nowMs);
     }
     return leftOut;
   }
@@ -254,7 +262,12 @@ export class Ledger {
   }
 
   #needsAlert(row: Row): boolean {
-    const hasAlert = [row.urgency, 'critical'].some((severity) => this.#firing.has(keyOf(row, severity)));
+    const keys = [
+      keyOf(row, row.urgency, row.kind),
+      keyOf(row, row.urgency, 'crash'),
+      keyOf(row, 'critical'),
+    ];
+    const hasAlert = keys.some((key) => this.#firing.has(key));
     return !hasAlert && row.urgency !== 'none' && this.#policy.kinds.includes(row.kind);
   }
 

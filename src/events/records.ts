@@ -6,12 +6,15 @@ import { sourceOf, workloadOf } from '../shipping/pod-source.ts';
 import { noticeOf } from '../shipping/rejections.ts';
 import { type Settings, type TopicSettings, topicOf } from '../shipping/settings.ts';
 import type { notePod, reportOf } from './pods.ts';
-import type { Readiness } from './readiness.ts';
 import type { PodStates } from './states.ts';
 
 type EventReport = ReturnType<typeof reportOf>;
 type FailureReport = ReturnType<typeof notePod>[number];
-type StateReport = ReturnType<(PodStates | Readiness)['takeDue']>[number];
+type PodStateReport = ReturnType<PodStates['takeDue']>[number];
+/** That of a workload has other states. */
+type StateReport = Omit<PodStateReport, 'status'> & {
+  readonly status: Omit<PodStateReport['status'], 'state'> & { readonly state: string };
+};
 type ObjectReport = EventReport | FailureReport | StateReport;
 /** A loss concerns all namespaces, so it names none. */
 export type Report = ObjectReport | { readonly loss: string };

@@ -394,3 +394,12 @@ test('the summary is one sentence', () => {
     'shop/cart: cannot start, since 2027-01-02 12:50 UTC or earlier',
   );
 });
+
+test("a warning about a workload's lines does not hide one about its pods", () => {
+  const { rounds } = setUp();
+  const stuck = row('cart', 'kubernetes', { urgency: 'warning' });
+  assert.deepEqual(rounds(2, [row('cart', 'errors')]), ['+cart errors']);
+  assert.deepEqual(rounds(2 * ROUNDS.fading, [stuck]), ['+cart kubernetes']);
+  assert.deepEqual(rounds(ROUNDS.fading, [row('cart', 'errors')]), ['-cart kubernetes']);
+  assert.deepEqual(rounds(2, []), ['-cart errors']);
+});
