@@ -5,10 +5,10 @@ import { compareTexts, copyOf } from '../aggregate/aggregator.ts';
 import type { CountPlan } from './counter.ts';
 import { CRASHES, ROLLOUTS } from './events.ts';
 import { FAILURES } from './exits.ts';
-import { COMPLAINTS, RECENT_COMPLAINTS } from './floods.ts';
-import { REQUEST_STATUS_FIELDS, requestFloodOf, requestsFromOf } from './requests.ts';
+import { COMPLAINTS, complaintsFromOf } from './floods.ts';
+import { mayFailRequests, REQUEST_STATUS_FIELDS, requestsFromOf, statusAt } from './requests.ts';
 import type { Scans, Sliced } from './scans.ts';
-import { NOISE } from './steady.ts';
+import { STEADY } from './steady.ts';
 import { sumOf, type Timeline } from './timeline.ts';
 import { namesOf, type Signal, type Workload, type Workloads } from './workloads.ts';
 
@@ -35,9 +35,8 @@ export class Census {
     this.#scans = scans;
     this.#timeline = timeline;
     this.#workloads = workloads;
-    const { untilMs } = timeline.period;
     this.#requestsFrom = requestsFromOf(timeline);
-    this.#complaintsFrom = timeline.bucketOf(untilMs - RECENT_COMPLAINTS.ms);
+    this.#complaintsFrom = complaintsFromOf(timeline);
   }
 
   /** It finds the workloads, so it comes first. */
@@ -65,7 +64,7 @@ export class Census {
 
   get #requestsPlan(): CountPlan {
     const adderOf: CountPlan['adderOf'] = (identity, statuses) => {
-      const at = statuses.findIndex((status) => status !== null && /^[1-5]\d\d$/.test(status));
+      const at = statusAt(statuses);
       const workload = at < 0 ? undefined : this.#workloads.find(identity);
       const isFailed = statuses[at]?.startsWith('5');
       if (isFailed) workload?.statusFields.add(REQUEST_STATUS_FIELDS[at] as string);
@@ -85,7 +84,7 @@ export class Census {
     const periodFrom = (bucket: number) => timeline.periodOf(bucket, timeline.length - 1);
     yield* this.#scans.count({ query: '', period: periodFrom(this.#requestsFrom) }, this.#requestsPlan);
     const mayComplain = ({ series: { unclear } }: Workload): boolean =>
-      unclear !== undefined && sumOf(unclear, this.#complaintsFrom) >= RECENT_COMPLAINTS.bucketsMin;
+      unclear !== undefined && sumOf(unclear, this.#complaintsFrom) >= STEADY.youngBucketsMin;
     const partitions = new Set(this.#workloads.all.filter(mayComplain).flatMap((one) => [...one.partitions]));
     const period = periodFrom(this.#complaintsFrom);
     yield* this.#scans.count({ ...COMPLAINTS, period, partitions }, this.#complaintsPlan);
@@ -95,12 +94,9 @@ export class Census {
   async *countEarlier(): Sliced<void> {
     const timeline = this.#timeline;
     const period = timeline.periodOf(0, this.#requestsFrom - 1);
-    for (const workload of this.#workloads.all) {
-      const { failedRequests: bad, requests: all } = workload.series;
-      if (bad === undefined || all === undefined) continue;
-      if (2 * sumOf(bad) >= NOISE.other * sumOf(all) || requestFloodOf(workload, timeline))
+    for (const workload of this.#workloads.all)
+      if (mayFailRequests(workload, timeline, this.#requestsFrom))
         yield* this.#scans.count({ query: '', workload, period }, this.#requestsPlan);
-    }
     yield* this.#countFailures();
   }
 

@@ -1,24 +1,29 @@
 // Programs that run but fail at their work: one error, or one other line that speaks of a failure, repeats steadily.
 import { grouped } from '../../lib/text.ts';
+import type { Period } from '../protocol/types.ts';
 import { commonCauseOf, isClientsFault, isOutage, isTransient, speaksOfFailure } from './cause.ts';
-import { filledIn } from './episodes.ts';
 import { OWN_LINES } from './events.ts';
-import { failuresIn, seriesOf } from './failures.ts';
+import { type Failure, failuresIn, seriesOf } from './failures.ts';
 import type { LineFilter } from './line-filter.ts';
 import type { Line } from './lines.ts';
 import type { Finding, Rule } from './rule.ts';
 import type { Scans, Sliced } from './scans.ts';
-import { type Counts, type Flood, floodIn, NOISE } from './steady.ts';
-import { HOUR_MS, MINUTE_MS, sumOf, type Timeline } from './timeline.ts';
+import { type Counts, type Flood, floodsIn, NOISE } from './steady.ts';
+import { mayFlood } from './suspects.ts';
+import { HOUR_MS, type Series, sumOf, type Timeline } from './timeline.ts';
 import type { Workload } from './workloads.ts';
 
 const ERRORS = { query: `${OWN_LINES} AND level:>=error` };
 export const COMPLAINTS = { query: `${OWN_LINES} AND (level:warn OR NOT level:>=trace)`, onlyFailures: true };
 export const LINES_READ = 20;
-/** All workloads' complaints are counted for this long. It takes so many buckets with one to count a workload's earlier ones. */
-export const RECENT_COMPLAINTS = { ms: 15 * MINUTE_MS, bucketsMin: 3 } as const;
+/** Each costs a read of some lines. */
+const SAMPLES_MAX = 6;
 /** A quiet program may write nothing but its users' mistakes. So fewer errors count only if their text speaks of a failure. */
 const PER_MINUTE_MIN = 2;
+
+/** The first bucket in which every workload's complaints are counted. To count them for a day would take too long. */
+export const complaintsFromOf = ({ period, bucketOf }: Timeline): number =>
+  bucketOf(period.untilMs - HOUR_MS);
 
 export const percentOf = (share: number): string =>
   share < 0.01 ? 'under 1%' : `${Math.round(100 * share)}%`;
@@ -66,8 +71,20 @@ function linesDraftOf(filter: LineFilter, flood: Flood, timeline: Timeline): Fin
   };
 }
 
+interface Candidate extends Pick<Failure, 'filter'> {
+  readonly lines: readonly Line[];
+  readonly noise: number;
+}
+
 /** The failures that make up much of the sample. If each error is worded differently, all count as one. */
-function candidatesIn(sample: readonly Line[], filter: LineFilter) {
+async function* candidatesIn(
+  scans: Scans,
+  workload: Workload,
+  filter: LineFilter,
+  period: Period,
+): Sliced<Candidate[]> {
+  const newest = yield* scans.newest(LINES_READ, { workload, ...filter, period });
+  const sample = filter === ERRORS ? newest : newest.filter(speaksOfFailure);
   const frequent = failuresIn(sample, filter).filter(
     ({ lines }) => lines.length >= Math.max(2, sample.length / 5),
   );
@@ -76,59 +93,90 @@ function candidatesIn(sample: readonly Line[], filter: LineFilter) {
   return frequent.map((failure) => ({ ...failure, noise: noiseOf(failure.lines) }));
 }
 
-/** Most workloads have some steady warning, and to count all of those for a day would take too long. */
-function isNoiseSince(first: number, counts: Counts, noise: number): boolean {
-  const all = counts.all.slice().fill(0, 0, first);
-  return sumOf(counts.bad) < noise * sumOf(all) && floodIn({ ...counts, all }, noise) === null;
+/** The times whose newest lines show which failures to count: those of the floods of all failures together, the ongoing ones first. */
+function samplesIn(counts: Counts): Period[] {
+  const floods = [NOISE.outage, NOISE.trace, NOISE.other]
+    .flatMap((noise) => floodsIn(counts, noise))
+    .sort((one, other) => Number(other.isOngoing) - Number(one.isOngoing));
+  const byEnd = new Map(floods.map(({ first, last }) => [last, counts.timeline.periodOf(first, last)]));
+  return [...byEnd.values()].slice(0, SAMPLES_MAX);
 }
 
-/** `counts` has the lines that `filter` finds. The newest ones of `stretch` show which failures to count. */
+/** `census` has the lines that `filter` finds, from the bucket `from` on. */
 async function* examine(
   scans: Scans,
   workload: Workload,
-  counts: Counts,
+  census: Counts,
   filter: LineFilter,
-  stretch: Pick<Flood, 'first' | 'last' | 'isOngoing'>,
+  from: number,
 ): Sliced<Finding | null> {
-  const { timeline } = counts;
   const areErrors = filter === ERRORS;
-  const period = timeline.periodOf(stretch.first, stretch.last);
-  const newest = yield* scans.newest(LINES_READ, { workload, ...filter, period });
-  const countedFrom = timeline.bucketOf(period.untilMs - HOUR_MS);
-  for (const failure of candidatesIn(areErrors ? newest : newest.filter(speaksOfFailure), filter)) {
-    const { lines, noise } = failure;
-    if (areErrors && floodIn(counts, noise)?.isOngoing !== stretch.isOngoing) continue;
-    let bad = yield* seriesOf(scans, workload, timeline, failure.filter, countedFrom);
-    // The summaries have given all errors of the history. Before its last hour, those stand in for one failure's.
-    if (areErrors) bad.set(counts.bad.subarray(0, countedFrom));
-    else if (isNoiseSince(countedFrom, { ...counts, bad }, noise)) continue;
-    else bad = yield* seriesOf(scans, workload, timeline, failure.filter, 0);
-    const flood = floodIn({ ...counts, bad }, noise);
-    if (flood === null || flood.last < countedFrom || (stretch.isOngoing && !flood.isOngoing)) continue;
-    if (flood.perMinute < PER_MINUTE_MIN && !mostly(lines, speaksOfFailure)) continue;
-    const since = yield* beginOf(scans, workload, timeline, flood, failure.filter);
-    return { ...linesDraftOf(filter, flood, timeline), since, ...commonCauseOf(lines) };
+  const { fine: timeline, fineFrom } = census.timeline;
+  const recentFrom = areErrors ? fineFrom : timeline.bucketOf(census.timeline.startMsOf(from));
+  const recent = timeline.periodOf(recentFrom, timeline.length - 1);
+  // If no time stands out, the newest lines show which failures there are, and how much of them is noise.
+  const isEven = !mayFlood(census, Number.POSITIVE_INFINITY, from);
+  let usual: Candidate[] | undefined;
+  if (isEven && floodsIn(census, NOISE.outage).length > 0) {
+    usual = yield* candidatesIn(scans, workload, filter, recent);
+    if (!usual.some(({ noise }) => mayFlood(census, noise, from))) return null;
   }
-  return null;
+  /** Before the bucket `first`, the census stands in. */
+  async function* counted(lines: LineFilter, first: number, earlier?: Series): Sliced<Series> {
+    const series = yield* seriesOf(scans, workload, timeline, lines, first);
+    if (earlier) series.set(earlier.subarray(0, first));
+    return series;
+  }
+  const all = yield* counted({ query: OWN_LINES }, fineFrom, census.all);
+  const counts = {
+    bad: yield* counted(filter, recentFrom, areErrors ? census.bad : undefined),
+    all,
+    timeline,
+  };
+  const tried = new Set<string>();
+  let ended: Finding | null = null;
+  const samples = samplesIn(counts);
+  // A slow flood of complaints has too few lines in the time that was counted.
+  const isSlow = !areErrors && sumOf(counts.bad) >= NOISE.other * sumOf(all, recentFrom);
+  if (isSlow && samples.length === 0) samples.push(recent);
+  for (const period of isEven ? samples.slice(0, 1) : samples)
+    for (const { lines, noise, filter: own } of usual ??
+      (yield* candidatesIn(scans, workload, filter, period))) {
+      const key = `${noise} ${own.words}`;
+      if (tried.has(key) || (areErrors && floodsIn(counts, noise).length === 0)) continue;
+      tried.add(key);
+      const first = areErrors ? Math.min(fineFrom, timeline.bucketOf(period.untilMs - HOUR_MS)) : recentFrom;
+      let bad = yield* counted(own, first, areErrors ? census.bad : undefined);
+      if (!areErrors) {
+        // Most workloads have some steady warning, and to count all of those for a day would take too long.
+        const isRepeated = isSlow || floodsIn({ ...counts, bad }, NOISE.outage).length > 0;
+        if (!isRepeated || !mayFlood({ ...counts, bad }, noise, first)) continue;
+        bad = yield* counted(own, 0);
+      }
+      const isTelling = mostly(lines, speaksOfFailure);
+      const [flood] = floodsIn(
+        { ...counts, bad },
+        noise,
+        (one) => isTelling || one.perMinute >= PER_MINUTE_MIN,
+      );
+      if (flood === undefined || (ended !== null && !flood.isOngoing)) continue;
+      const since = yield* beginOf(scans, workload, timeline, flood, own);
+      const finding = { ...linesDraftOf(filter, flood, timeline), since, ...commonCauseOf(lines) };
+      if (flood.isOngoing) return finding;
+      ended = finding;
+    }
+  return ended;
 }
 
 export const errors: Rule = (workload, timeline) => {
   const { errors: bad, lines: all } = workload.series;
   if (bad === undefined || all === undefined) return null;
   const counts = { bad, all, timeline };
-  const high = floodIn(counts, NOISE.other);
-  const low = high?.isOngoing ? null : floodIn(counts, NOISE.outage);
-  const floods = [low?.isOngoing ? low : null, high].filter((flood) => flood !== null);
-  if (floods.length === 0) return null;
+  if (!mayFlood(counts, NOISE.outage)) return null;
+  const [high] = floodsIn(counts, NOISE.other, ({ perMinute }) => perMinute >= PER_MINUTE_MIN);
   return {
-    ...(high && high.perMinute >= PER_MINUTE_MIN && { draft: linesDraftOf(ERRORS, high, timeline) }),
-    async *examine(scans) {
-      for (const flood of floods) {
-        const finding = yield* examine(scans, workload, counts, ERRORS, flood);
-        if (finding !== null) return finding;
-      }
-      return null;
-    },
+    ...(high && { draft: linesDraftOf(ERRORS, high, timeline) }),
+    examine: (scans) => examine(scans, workload, counts, ERRORS, 0),
   };
 };
 
@@ -136,12 +184,7 @@ export const complaints: Rule = (workload, timeline) => {
   const { complaints: bad, lines: all } = workload.series;
   if (bad === undefined || all === undefined) return null;
   const counts = { bad, all, timeline };
-  const first = timeline.bucketOf(timeline.period.untilMs - RECENT_COMPLAINTS.ms);
-  const isSlow =
-    filledIn(bad).length >= RECENT_COMPLAINTS.bucketsMin && sumOf(bad) >= NOISE.other * sumOf(all, first);
-  if (!isSlow && !floodIn(counts, 0)?.isOngoing) return null;
-  return {
-    examine: (scans) =>
-      examine(scans, workload, counts, COMPLAINTS, { first, last: timeline.length - 1, isOngoing: true }),
-  };
+  const from = complaintsFromOf(timeline);
+  if (!mayFlood(counts, NOISE.outage, from)) return null;
+  return { examine: (scans) => examine(scans, workload, counts, COMPLAINTS, from) };
 };

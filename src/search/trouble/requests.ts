@@ -2,14 +2,17 @@
 import { grouped } from '../../lib/text.ts';
 import { STATUS_FIELDS } from '../filter/patterns.ts';
 import { type Cause, causeOf, commonCauseOf, isOutage, speaksOfFailure } from './cause.ts';
+import type { CountPlan, Values } from './counter.ts';
 import { CRASHES, OWN_LINES } from './events.ts';
 import { type Failure, failuresIn, seriesOf } from './failures.ts';
 import { beginOf, draftOf, LINES_READ, mostly, percentOf } from './floods.ts';
+import type { LineFilter } from './line-filter.ts';
 import type { Line } from './lines.ts';
 import type { Finding, Suspicion } from './rule.ts';
 import type { Scans, Sliced } from './scans.ts';
-import { type Counts, type Flood, floodIn, NOISE, RISEN, STEADY } from './steady.ts';
-import { HOUR_MS, MINUTE_MS, sumOf, type Timeline } from './timeline.ts';
+import { type Counts, type Flood, floodsIn, isLong, NOISE, RISEN } from './steady.ts';
+import { mayFlood } from './suspects.ts';
+import { HOUR_MS, MINUTE_MS, type Series, sumOf, type Timeline } from './timeline.ts';
 import type { Workload } from './workloads.ts';
 
 /** The fields of patterns must stay as they are, since a saved query names its pattern. */
@@ -35,11 +38,17 @@ const NEAR_MS = MINUTE_MS;
 const BEFORE_MS = 60 * MINUTE_MS;
 const PROBE = /kube-probe|\/(?:health|ready|readi|live|startup)(?:z|ness|y|check)?\b/i;
 
-/** `counts` has the lines of `failure`, and `flood` is that of the 5xx, which began at `sinceMs`. */
-function belongsTo(flood: Flood, sinceMs: number, failure: Failure, { bad, all, timeline }: Counts): boolean {
+/** `bad` has the lines of `failure`. `flood` is that of the 5xx, which began at `sinceMs`. The workload has lines from `beganMs` on. */
+function belongsTo(
+  flood: Flood,
+  sinceMs: number,
+  beganMs: number,
+  failure: Failure,
+  bad: Series,
+  timeline: Timeline,
+): boolean {
   const first = timeline.bucketOf(sinceMs - NEAR_MS);
-  const beforeMs =
-    timeline.startMsOf(first) - Math.max(sinceMs - BEFORE_MS, timeline.startMsOf(all.findIndex(Boolean)));
+  const beforeMs = timeline.startMsOf(first) - Math.max(sinceMs - BEFORE_MS, beganMs);
   const duringMs = timeline.endMsOf(flood.last) - timeline.startMsOf(first);
   const before = sumOf(bad, 0, first - 1);
   const during = sumOf(bad, first, flood.last);
@@ -62,6 +71,8 @@ async function* otherCauseOf(
 ): Sliced<Cause | null> {
   const { lines: all, crashes } = workload.series;
   if (all === undefined) return null;
+  const { fine } = timeline;
+  const beganMs = timeline.startMsOf(all.findIndex(Boolean));
   const whole = { sinceMs: sinceMs - NEAR_MS, untilMs: request.timeMs };
   // What an earlier run wrote does not explain this one.
   const crashed = crashes && (yield* scans.timesOf({ workload, query: CRASHES, period: whole }));
@@ -77,14 +88,8 @@ async function* otherCauseOf(
       ({ filter }) => !tried.has(`${filter.words}`),
     )) {
       tried.add(`${failure.filter.words}`);
-      const bad = yield* seriesOf(
-        scans,
-        workload,
-        timeline,
-        failure.filter,
-        timeline.bucketOf(sinceMs - BEFORE_MS),
-      );
-      if (belongsTo(flood, sinceMs, failure, { bad, all, timeline })) return commonCauseOf(failure.lines);
+      const bad = yield* seriesOf(scans, workload, fine, failure.filter, fine.bucketOf(sinceMs - BEFORE_MS));
+      if (belongsTo(flood, sinceMs, beganMs, failure, bad, fine)) return commonCauseOf(failure.lines);
     }
   }
   return null;
@@ -104,12 +109,66 @@ export const requestCauseOf = (request: Line, lines: readonly Line[]): Cause =>
 export const requestsFromOf = ({ period, bucketOf }: Timeline): number =>
   bucketOf(Math.min(period.sinceMs, period.untilMs - HOUR_MS));
 
-export function requestFloodOf({ series }: Workload, timeline: Timeline): Flood | null {
-  const { failedRequests: bad, requests: all } = series;
-  if (bad === undefined || all === undefined) return null;
-  const latest = floodIn({ bad, all, timeline, areRequests: true }, NOISE.other);
-  // A short outage that has ended must not hide a long flood before it.
-  return latest?.isOngoing ? latest : (floodIn({ bad, all, timeline }, NOISE.other) ?? latest);
+/** Which of these values is a status of HTTP, or -1. */
+export const statusAt = (values: Values): number => values.findIndex((one) => /^[1-5]\d\d$/.test(one ?? ''));
+
+/** Counts the requests that have these values of the fields of a status. */
+export function requestAdderOf(
+  counts: Counts | undefined,
+  statuses: Values,
+): ReturnType<CountPlan['adderOf']> {
+  const status = statuses[statusAt(statuses)];
+  return (timeMs, count) => {
+    if (counts === undefined || !status) return;
+    const bucket = counts.timeline.bucketOf(timeMs);
+    (counts.all[bucket] as number) += count;
+    if (status.startsWith('5')) (counts.bad[bucket] as number) += count;
+  };
+}
+
+export const noRequestsIn = (timeline: Timeline): Counts => ({
+  bad: new Uint32Array(timeline.length),
+  all: new Uint32Array(timeline.length),
+  timeline,
+});
+
+function censusOf(
+  { series: { failedRequests: bad, requests: all } }: Workload,
+  timeline: Timeline,
+): Counts | undefined {
+  return bad && all && { bad, all, timeline };
+}
+
+/** Its requests were counted from the bucket `from` on. */
+export function mayFailRequests(workload: Workload, timeline: Timeline, from = 0): boolean {
+  const census = censusOf(workload, timeline);
+  return census !== undefined && mayFlood(census, NOISE.other, from);
+}
+
+/** Two rules ask for them. */
+const knownFloods = new WeakMap<Workload, Flood[]>();
+
+/** In the buckets of `timeline.fine`. */
+export async function* requestFloodsOf(
+  scans: Scans,
+  workload: Workload,
+  timeline: Timeline,
+): Sliced<Flood[]> {
+  const census = censusOf(workload, timeline);
+  if (census === undefined || !mayFlood(census, NOISE.other)) return [];
+  const known = knownFloods.get(workload);
+  if (known !== undefined) return known;
+  const { fine, fineFrom } = timeline;
+  const from = Math.min(fineFrom, requestsFromOf(timeline));
+  const counts = noRequestsIn(fine);
+  counts.bad.set(census.bad.subarray(0, from));
+  counts.all.set(census.all.subarray(0, from));
+  const adderOf: CountPlan['adderOf'] = (_, statuses) => requestAdderOf(counts, statuses);
+  const plan = { fields: REQUEST_STATUS_FIELDS, needsField: true, bucketOf: fine.bucketOf, adderOf };
+  yield* scans.count({ workload, query: '', period: fine.periodOf(from, fine.length - 1) }, plan);
+  const floods = floodsIn(counts, NOISE.other);
+  knownFloods.set(workload, floods);
+  return floods;
 }
 
 /** Selects the 5xx of a workload that has some. */
@@ -120,35 +179,48 @@ export function failedTermOf({ statusFields }: Workload): string {
   return terms.length === 1 ? `${terms[0]}` : `(${terms.join(' OR ')})`;
 }
 
-/** A server that is starting fails its probes, and gets no other requests. */
-export function isSlowStart(
-  { isOngoing, first, last }: Flood,
-  lines: readonly Line[],
+/** The newest failed requests of a flood. None if the server was only starting: it then fails its probes, and gets no other requests. */
+export async function* failedIn(
+  scans: Scans,
+  workload: Workload,
   timeline: Timeline,
-): boolean {
-  const isShort = timeline.endMsOf(last) - timeline.startMsOf(first) < STEADY.endedMsMin;
-  return !isOngoing && isShort && mostly(lines, ({ example }) => PROBE.test(example.line));
+  flood: Flood,
+  filter: LineFilter,
+): Sliced<Line[]> {
+  const areProbes = (lines: readonly Line[]) => mostly(lines, ({ example }) => PROBE.test(example.line));
+  const period = timeline.periodOf(flood.first, flood.last);
+  const lines = yield* scans.newest(LINES_READ, { workload, ...filter, period });
+  if (isLong(flood, timeline) || !areProbes(lines)) return lines;
+  // A server that fails its probes loses its other requests, so those may have failed only at first.
+  const begin = { ...period, untilMs: Math.min(period.untilMs, period.sinceMs + NEAR_MS / 2) };
+  return areProbes(yield* scans.newest(LINES_READ, { workload, ...filter, period: begin })) ? [] : lines;
 }
 
 export function failedRequests(workload: Workload, timeline: Timeline): Suspicion | null {
-  const flood = requestFloodOf(workload, timeline);
-  if (flood === null) return null;
-  const problem = `${grouped(flood.count)}× 5xx, ${percentOf(flood.share)} of requests`;
+  const census = censusOf(workload, timeline);
+  if (census === undefined || !mayFlood(census, NOISE.other)) return null;
   const term = failedTermOf(workload);
-  const draft = { ...draftOf('requests', problem, flood, timeline), term };
+  const findingOf = (flood: Flood, buckets: Timeline): Finding => {
+    const problem = `${grouped(flood.count)}× 5xx, ${percentOf(flood.share)} of requests`;
+    return { ...draftOf('requests', problem, flood, buckets), term };
+  };
+  const [likely] = floodsIn(census, NOISE.other);
   return {
-    draft,
+    ...(likely ? { draft: findingOf(likely, timeline) } : { isUnlikely: true }),
     async *examine(scans): Sliced<Finding | null> {
-      const period = timeline.periodOf(flood.first, flood.last);
-      const lines = yield* scans.newest(LINES_READ, { workload, query: term, period });
-      const [request] = lines;
-      if (request === undefined || isSlowStart(flood, lines, timeline)) return null;
-      const since = yield* beginOf(scans, workload, timeline, flood, { query: term });
-      const cause =
-        ownCauseOf(lines) ??
-        (yield* otherCauseOf(scans, workload, timeline, flood, since, request)) ??
-        requestCauseOf(request, lines);
-      return { ...draft, since, ...cause };
+      const { fine } = timeline;
+      for (const flood of yield* requestFloodsOf(scans, workload, timeline)) {
+        const lines = yield* failedIn(scans, workload, fine, flood, { query: term });
+        const [request] = lines;
+        if (request === undefined) continue;
+        const since = yield* beginOf(scans, workload, fine, flood, { query: term });
+        const cause =
+          ownCauseOf(lines) ??
+          (yield* otherCauseOf(scans, workload, timeline, flood, since, request)) ??
+          requestCauseOf(request, lines);
+        return { ...findingOf(flood, fine), since, ...cause };
+      }
+      return null;
     },
   };
 }

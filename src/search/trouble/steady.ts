@@ -1,6 +1,7 @@
 // Finds a *flood* in a workload's counts: a failure that repeats steadily, and is more than the workload's usual noise.
+// A flood is judged at each of its buckets, only by the lines up to there. So later lines and the passing of time cannot revoke it.
 import { filledIn } from './episodes.ts';
-import { MINUTE_MS, type Series, sumOf, type Timeline } from './timeline.ts';
+import { BEFORE_PERIOD_MS, MINUTE_MS, type Series, summerOf, sumOf, type Timeline } from './timeline.ts';
 
 export interface Flood {
   /** Its first and its last bucket. */
@@ -18,8 +19,6 @@ export interface Counts {
   readonly bad: Series;
   readonly all: Series;
   readonly timeline: Timeline;
-  /** A quiet program may write only errors for a while, but a server that fails all requests has an outage. */
-  readonly areRequests?: boolean;
 }
 
 /**
@@ -38,22 +37,36 @@ export const STEADY = {
   gaps: 5,
   pauseMsMin: MINUTE_MS,
   pauseMsMax: 10 * MINUTE_MS,
-  /** One that is over was trouble only if it lasted so long. */
-  endedMsMin: 5 * MINUTE_MS,
+  /** Failures that come at random have uneven gaps, so a flood that goes on may pause for so many times its longest recent gap. */
+  longestGaps: 3,
+  /** Of those that have ended, one that lasted so long comes before later, shorter ones. */
+  longMs: 5 * MINUTE_MS,
 } as const;
-/** So many of the requests have failed for so long. That is trouble even after it has ended. */
-const OUTAGE = { shareMin: 0.9, msMin: MINUTE_MS } as const;
+/** In an outage, this share of the requests fails. */
+const OUTAGE_SHARE = 0.9;
+const FLOODS_MAX = 8;
+/** The verdicts on a stretch that differ by less than this share of its buckets are taken to be equal, which keeps the work linear. */
+const SAME_STRETCH = 1 / 128;
+
+/** A further condition of a rule. It sees the flood as it was at each moment. */
+export type Accepts = (flood: Flood) => boolean;
 
 /** Whether nearly all is bad. The first and the last bucket do not count, since they also have the time around the flood. */
 export const isTotal = ({ bad, all }: Counts, { first, last }: Pick<Flood, 'first' | 'last'>): boolean =>
-  sumOf(bad, first + 1, last - 1) >= OUTAGE.shareMin * sumOf(all, first + 1, last - 1);
+  sumOf(bad, first + 1, last - 1) >= OUTAGE_SHARE * sumOf(all, first + 1, last - 1);
 
-/** `filled` has the newest bucket first. The usual gap is one of the shorter ones, so that the time between two bursts is a pause. */
-function longestPauseMsOf(filled: readonly number[], timeline: Timeline): number {
-  const gapsMs = filled
-    .slice(1)
-    .map((bucket, at) => timeline.endMsOf(filled[at] as number) - timeline.endMsOf(bucket))
+export const isLong = ({ first, last }: Flood, timeline: Timeline): boolean =>
+  timeline.endMsOf(last) - timeline.startMsOf(first) >= STEADY.longMs;
+
+/** Between the newest of these buckets, which have the newest first. The shortest gap comes first. */
+const gapsMsOf = (filled: readonly number[], timeline: Timeline): number[] =>
+  filled
+    .slice(1, STEADY.linesMin)
+    .map((bucket, at) => timeline.startMsOf(filled[at] as number) - timeline.startMsOf(bucket))
     .sort((one, other) => one - other);
+
+/** The usual gap is one of the shorter ones, so that the time between two bursts is a pause. */
+function longestPauseMsOf(gapsMs: readonly number[]): number {
   const usualMs = gapsMs[Math.floor((gapsMs.length - 1) / 3)] ?? 0;
   return Math.min(STEADY.pauseMsMax, Math.max(STEADY.pauseMsMin, STEADY.gaps * usualMs));
 }
@@ -71,74 +84,145 @@ function stretchTo(last: number, { bad, all, timeline }: Counts, share: number, 
     if (excess >= best.excess) Object.assign(best, { excess, length: buckets.length });
   }
   const stretch = buckets.slice(0, best.length);
-  // A flood that begins late in a bucket has a low share there.
-  const before = (stretch.at(-1) ?? 0) - 1;
-  return bad[before] && !bad[before - 1] ? [...stretch, before] : stretch;
+  if (stretch.length < 2) return stretch;
+  // The bucket in which a flood begins also has the good lines before it, and so a low share.
+  const [second, first] = stretch.slice(-2) as [number, number];
+  const badBefore = (bucket: number): number => {
+    const from = Math.max(0, bucket - (second - first));
+    const at = bad.subarray(from, bucket).findLastIndex(Boolean);
+    return at < 0 ? -1 : from + at;
+  };
+  const before = badBefore(first);
+  return before >= 0 && badBefore(before) < 0 ? [...stretch, before] : stretch;
 }
 
-/** `buckets` are those with failures, the newest first. A few must be neighbours, or they are separate bursts on an idle server. */
-function isOutageIn(counts: Counts, buckets: readonly number[]): boolean {
-  const first = buckets.at(-1) as number;
-  const last = buckets[0] as number;
-  const isDense = buckets.length >= Math.min(STEADY.bucketsMin, last - first + 1);
-  const isLong = counts.timeline.pauseMsBetween(first, last) >= OUTAGE.msMin;
-  return counts.areRequests === true && isDense && isLong && isTotal(counts, { first, last });
-}
+class Floods {
+  readonly #counts: Counts;
+  readonly #noise: number;
+  readonly #accepts: Accepts;
+  readonly #filled: readonly number[];
+  readonly #bad: ReturnType<typeof summerOf>;
+  readonly #all: ReturnType<typeof summerOf>;
+  /** The first bucket with any line. */
+  readonly #begin: number;
 
-/** The latest steady stretch in which at least `share` of all lines are bad, if it goes on or reaches into the period. */
-function steadyIn(counts: Counts, filled: readonly number[], share: number): Flood | null {
-  const { bad, all, timeline } = counts;
-  for (const [at, last] of filled.entries()) {
-    const ageMs = timeline.ageMsOf(timeline.endMsOf(last));
-    const isInPeriod = timeline.endMsOf(last) > timeline.period.sinceMs;
-    if (!isInPeriod && ageMs > STEADY.pauseMsMax) return null;
-    if ((bad[last] as number) < share * (all[last] as number)) continue;
-    const pauseMs = longestPauseMsOf(filled.slice(at, at + STEADY.linesMin), timeline);
+  constructor(counts: Counts, noise: number, accepts: Accepts) {
+    this.#counts = counts;
+    this.#noise = noise;
+    this.#accepts = accepts;
+    this.#filled = filledIn(counts.bad);
+    this.#bad = summerOf(counts.bad);
+    this.#all = summerOf(counts.all);
+    this.#begin = Math.max(0, counts.all.findIndex(Boolean));
+  }
+
+  /** The stretch that ends with the filled bucket at this position, and the longest pause that it may have. */
+  #stretchAt(at: number, share: number): { buckets: number[]; pauseMs: number } {
+    const filled = this.#filled.slice(at, at + STEADY.linesMin);
     // A failure that came back had not ended, so an earlier pause may be longer.
-    const buckets = stretchTo(last, counts, share, Math.min(2 * pauseMs, STEADY.pauseMsMax));
-    if (buckets.length < STEADY.youngBucketsMin) continue;
-    const first = buckets.at(-1) as number;
-    const count = sumOf(bad, first, last);
+    const pauseMs = Math.min(
+      2 * longestPauseMsOf(gapsMsOf(filled, this.#counts.timeline)),
+      STEADY.pauseMsMax,
+    );
+    return { buckets: stretchTo(filled[0] as number, this.#counts, share, pauseMs), pauseMs };
+  }
+
+  #floodOf(buckets: readonly number[]): Flood {
+    const { timeline } = this.#counts;
+    const [first, last] = [buckets.at(-1) as number, buckets[0] as number];
+    const count = this.#bad(first, last);
     const lengthMs = timeline.endMsOf(last) - timeline.startMsOf(first);
-    const isOngoing = ageMs - timeline.lagMs < Math.min(pauseMs, lengthMs);
-    const isYoung = isOngoing && lengthMs <= MINUTE_MS;
-    const isSteady = isYoung || buckets.length >= STEADY.bucketsMin;
-    const isOutage = isOutageIn(counts, buckets);
-    const wasLong = isInPeriod && (isOutage || lengthMs >= STEADY.endedMsMin);
-    if (count < STEADY.linesMin || !(isSteady || isOutage) || !(isOngoing || wasLong)) continue;
-    const total = Math.max(count, sumOf(all, first, last));
-    return { first, last, count, share: count / total, perMinute: (count * MINUTE_MS) / lengthMs, isOngoing };
+    const gapsMs = gapsMsOf(buckets, timeline);
+    const pauseMs = Math.max(longestPauseMsOf(gapsMs), STEADY.longestGaps * (gapsMs.at(-1) ?? 0));
+    const ageMs = timeline.ageMsOf(timeline.endMsOf(last)) - timeline.lagMs;
+    return {
+      first,
+      last,
+      count,
+      share: count / Math.max(count, this.#all(first, last)),
+      perMinute: (count * MINUTE_MS) / lengthMs,
+      isOngoing: ageMs < Math.min(pauseMs, lengthMs, STEADY.pauseMsMax),
+    };
   }
-  return null;
-}
 
-/** Of the bad lines from the bucket `from` up to `first`. The share has two more, since a few lines without a bad one say little. */
-function earlierOf({ bad, all, timeline }: Counts, first: number, from = 0) {
-  const begin = Math.min(first, Math.max(from, all.findIndex(Boolean)));
-  const count = sumOf(bad, begin, first - 1);
-  const minutes = (timeline.startMsOf(first) - timeline.startMsOf(begin)) / MINUTE_MS;
-  return { share: (count + 2) / sumOf(all, begin, first - 1), perMinute: count && count / minutes };
-}
-
-/** The longest flood, unless a later part of it is far worse: then that part has the cause, and the time that people look for. */
-export function floodIn(counts: Counts, noise: number): Flood | null {
-  if (sumOf(counts.bad) < STEADY.linesMin) return null;
-  const filled = filledIn(counts.bad);
-  let chosen: Flood | null = null;
-  for (const share of Object.values(NOISE)) {
-    const flood = steadyIn(counts, filled, share);
-    if (flood === null || (chosen?.isOngoing && !flood.isOngoing)) continue;
-    // Among many good lines, a failure every few minutes is no flood.
-    if (flood.share < NOISE.other && flood.perMinute < 1) continue;
-    const earlier = earlierOf(counts, flood.first, chosen?.first);
-    const factor = share >= Math.max(noise, NOISE.other) ? RISEN.aboveNoise : RISEN.withinNoise;
+  /** Compares a flood with the lines from the bucket `from` up to it. Their share has two more, since a few lines say little. */
+  #hasRisen({ first, share, perMinute }: Flood, level: number, from = 0): boolean {
+    const { timeline } = this.#counts;
+    const begin = Math.min(first, Math.max(from, this.#begin));
+    const count = this.#bad(begin, first - 1);
+    const minutes = (timeline.startMsOf(first) - timeline.startMsOf(begin)) / MINUTE_MS;
+    const factor = level >= Math.max(this.#noise, NOISE.other) ? RISEN.aboveNoise : RISEN.withinNoise;
     // A share also rises when the other lines get fewer.
-    const hasRisen =
-      flood.share >= factor * earlier.share && flood.perMinute >= RISEN.aboveNoise * earlier.perMinute;
-    const isAlwaysHigh = sumOf(counts.bad, 0, flood.last) >= noise * sumOf(counts.all, 0, flood.last);
-    // Noise just below its limit exceeds it now and then by chance.
-    const isHigh = share > noise || (share === noise && isAlwaysHigh);
-    if (hasRisen || (chosen === null && isHigh)) chosen = flood;
+    return (
+      share >= (factor * (count + 2)) / this.#all(begin, first - 1) &&
+      perMinute >= RISEN.aboveNoise * (count && count / minutes)
+    );
   }
-  return chosen;
+
+  #isTrouble(flood: Flood, level: number): boolean {
+    // Among many good lines, a failure every few minutes is no flood.
+    if (flood.share < NOISE.other && flood.perMinute < 1) return false;
+    // Noise near its limit exceeds it now and then by chance, so the excess must be more than one standard deviation.
+    const limit = this.#noise * this.#all(0, flood.last);
+    const isAlwaysHigh = this.#bad(0, flood.last) >= limit + Math.sqrt(limit);
+    const isHigh = level > this.#noise || (level === this.#noise && isAlwaysHigh);
+    return (isHigh || this.#hasRisen(flood, level)) && this.#accepts(flood);
+  }
+
+  /**
+   * The latest flood before the bucket `end` in which at least the share `level` of all lines are bad, if it goes on or reaches into
+   * the period. The newest bucket may still be filling, so it adds only its bad lines to the verdict, and the earlier ones give the shares.
+   */
+  #latestAt(level: number, end: number): Flood | null {
+    const { timeline } = this.#counts;
+    const { sinceMs } = timeline.period;
+    for (let at = 0; at + 1 < this.#filled.length; at += 1) {
+      const newest = this.#filled[at] as number;
+      if (newest >= end) continue;
+      if (timeline.endMsOf(newest) <= sinceMs - BEFORE_PERIOD_MS) break;
+      const { buckets, pauseMs } = this.#stretchAt(at + 1, level);
+      if (buckets.length + 1 < STEADY.youngBucketsMin) continue;
+      const known = this.#floodOf(buckets);
+      const isYoung = timeline.startMsOf(newest) - timeline.startMsOf(known.first) < MINUTE_MS;
+      const isSteady =
+        (isYoung || buckets.length + 1 >= STEADY.bucketsMin) &&
+        this.#bad(known.first, newest) >= STEADY.linesMin &&
+        timeline.pauseMsBetween(known.last, newest) <= pauseMs;
+      if (!isSteady) continue;
+      if (!this.#isTrouble(known, level)) {
+        at += Math.floor(SAME_STRETCH * buckets.length);
+        continue;
+      }
+      const goesOn = this.#bad(newest, newest) >= level * this.#all(known.last + 1, newest - 1);
+      const flood = goesOn ? this.#floodOf([newest, ...buckets]) : known;
+      return flood.isOngoing || timeline.endMsOf(flood.last) > sinceMs ? flood : null;
+    }
+    return null;
+  }
+
+  /** The longest flood, unless a later part of it is far worse: then that part has the cause, and the time that people look for. */
+  before(end: number): Flood | null {
+    let chosen: Flood | null = null;
+    for (const level of Object.values(NOISE)) {
+      const flood = this.#latestAt(level, end);
+      if (flood === null || (chosen?.isOngoing && !flood.isOngoing)) continue;
+      if (chosen?.isOngoing !== flood.isOngoing || this.#hasRisen(flood, level, chosen.first)) chosen = flood;
+    }
+    return chosen;
+  }
+}
+
+/** The one that goes on, then the long ones, then the short ones, each with the latest first. */
+export function floodsIn(counts: Counts, noise: number, accepts: Accepts = () => true): Flood[] {
+  if (sumOf(counts.bad) < STEADY.linesMin) return [];
+  const { timeline } = counts;
+  const floods = new Floods(counts, noise, accepts);
+  const found: Flood[] = [];
+  while (found.length < FLOODS_MAX) {
+    const flood = floods.before(found.at(-1)?.first ?? timeline.length);
+    if (flood === null) break;
+    found.push(flood);
+  }
+  const rankOf = (flood: Flood): number => (flood.isOngoing ? 0 : isLong(flood, timeline) ? 1 : 2);
+  return found.sort((one, other) => rankOf(one) - rankOf(other));
 }

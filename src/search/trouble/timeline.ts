@@ -9,12 +9,24 @@ export const HOUR_MS = 60 * MINUTE_MS;
 /** For a period that is longer than the history. */
 const OLDER_BUCKETS_MAX = 150;
 
+/** The width of the narrowest buckets. */
+export const FINE_MS = 10 * SECOND_MS;
+/** A problem that last occurred so long before the period may still go on in it. */
+export const BEFORE_PERIOD_MS = 11 * MINUTE_MS;
+
 /** Lines by bucket, the oldest first. */
 export type Series = Uint32Array;
 
 /** Of the buckets `first` to `last`, which is included. */
 export const sumOf = (series: Series, first = 0, last = series.length - 1): number =>
   series.subarray(first, last + 1).reduce((sum, count) => sum + count, 0);
+
+/** As `sumOf`, in constant time. */
+export function summerOf(series: Series): (first: number, last: number) => number {
+  const sums = new Float64Array(series.length + 1);
+  for (let at = 0; at < series.length; at += 1) sums[at + 1] = (sums[at] as number) + (series[at] as number);
+  return (first, last) => (last < first ? 0 : (sums[last + 1] as number) - (sums[first] as number));
+}
 
 export class Timeline {
   /** The period that the user asks about. Its end is the present for all rules. */
@@ -24,12 +36,13 @@ export class Timeline {
   /** The start of each bucket. */
   readonly #startsMs: number[] = [];
   #lastFound = 0;
+  #fine: Timeline | undefined;
 
-  constructor(period: Period) {
+  constructor(period: Period, fineMs = 5 * MINUTE_MS) {
     this.period = period;
     const lengthMs = period.untilMs - period.sinceMs;
     const tiers = [
-      { ageMs: 5 * MINUTE_MS, widthMs: 10 * SECOND_MS },
+      { ageMs: fineMs, widthMs: FINE_MS },
       { ageMs: HOUR_MS, widthMs: MINUTE_MS },
       { ageMs: HISTORY_MS, widthMs: 10 * MINUTE_MS },
       { ageMs: lengthMs, widthMs: HOUR_MS * Math.ceil(lengthMs / HOUR_MS / OLDER_BUCKETS_MAX) },
@@ -45,6 +58,19 @@ export class Timeline {
 
   get length(): number {
     return this.#startsMs.length;
+  }
+
+  /** The first bucket that `fine` divides. The buckets before it are the same in both. */
+  get fineFrom(): number {
+    const lengthMs = Math.max(HOUR_MS, this.ageMsOf(this.period.sinceMs)) + BEFORE_PERIOD_MS;
+    return this.bucketOf(this.period.untilMs - Math.min(lengthMs, HISTORY_MS));
+  }
+
+  /** The narrowest buckets for the whole period, up to a day. What they show of some lines does not change as those lines age. */
+  get fine(): Timeline {
+    this.#fine ??= new Timeline(this.period, this.ageMsOf(this.startMsOf(this.fineFrom)));
+    this.#fine.lagMs = this.lagMs;
+    return this.#fine;
   }
 
   /** The time of all buckets. */

@@ -4,18 +4,20 @@ import { grouped } from '../../lib/text.ts';
 import { compareTexts, copyOf } from '../aggregate/aggregator.ts';
 import type { Period } from '../protocol/types.ts';
 import type { CountPlan } from './counter.ts';
-import { beginOf, draftOf, LINES_READ, percentOf } from './floods.ts';
+import { beginOf, draftOf, percentOf } from './floods.ts';
 import {
+  failedIn,
   failedTermOf,
-  isSlowStart,
+  noRequestsIn,
   ownCauseOf,
+  requestAdderOf,
   requestCauseOf,
-  requestFloodOf,
+  requestFloodsOf,
   requestsFromOf,
 } from './requests.ts';
 import type { Finding, Rule } from './rule.ts';
 import type { Scans, Sliced } from './scans.ts';
-import { type Counts, type Flood, floodIn, isTotal, NOISE, STEADY } from './steady.ts';
+import { type Counts, type Flood, floodsIn, isTotal, NOISE, STEADY } from './steady.ts';
 import { sumOf, type Timeline } from './timeline.ts';
 import { termOf, type Workload } from './workloads.ts';
 
@@ -54,46 +56,28 @@ function planOf(
   workload: Workload,
   { bucketOf }: Timeline,
 ): CountPlan {
-  const adderOf: CountPlan['adderOf'] = (_, [name, ...statuses]) => {
-    const counts = upstreams.get(name ?? '');
-    const status = statuses.find((one) => /^[1-5]\d\d$/.test(one ?? ''));
-    return (timeMs, count) => {
-      if (counts === undefined || !status) return;
-      (counts.all[bucketOf(timeMs)] as number) += count;
-      if (status.startsWith('5')) (counts.bad[bucketOf(timeMs)] as number) += count;
-    };
-  };
+  const adderOf: CountPlan['adderOf'] = (_, [name, ...statuses]) =>
+    requestAdderOf(upstreams.get(name ?? ''), statuses);
   return { fields: [FIELD, ...workload.statusFields], bucketOf, adderOf };
 }
 
 /** By upstream: the outages that go on, or else those that have ended. */
 function outagesIn(upstreams: ReadonlyMap<string, Counts>): Map<string, Flood> {
   const outages = [...upstreams].flatMap(([name, counts]) => {
-    const flood = floodIn(counts, NOISE.other);
-    return flood && flood.perMinute >= PER_MINUTE_MIN && isTotal(counts, flood)
-      ? [[name, flood] as const]
-      : [];
+    const isOutage = (flood: Flood): boolean => flood.perMinute >= PER_MINUTE_MIN && isTotal(counts, flood);
+    const [flood] = floodsIn(counts, NOISE.other, isOutage);
+    return flood ? [[name, flood] as const] : [];
   });
   const ongoing = outages.filter(([, { isOngoing }]) => isOngoing);
   return new Map((ongoing.length > 0 ? ongoing : outages).slice(0, UPSTREAMS_MAX.inRow));
 }
 
-async function* findOutages(
-  scans: Scans,
-  workload: Workload,
-  timeline: Timeline,
-): Sliced<Map<string, Flood>> {
-  const { length } = timeline;
-  const from = requestsFromOf(timeline);
-  const period = timeline.periodOf(from, length - 1);
+async function* findOutages(scans: Scans, workload: Workload, census: Timeline): Sliced<Map<string, Flood>> {
+  const { fine: timeline, fineFrom } = census;
+  const from = Math.min(fineFrom, requestsFromOf(census));
+  const period = timeline.periodOf(from, timeline.length - 1);
   const upstreams = new Map<string, Counts>();
-  for (const name of yield* suspectsOf(scans, workload, period))
-    upstreams.set(name, {
-      bad: new Uint32Array(length),
-      all: new Uint32Array(length),
-      timeline,
-      areRequests: true,
-    });
+  for (const name of yield* suspectsOf(scans, workload, period)) upstreams.set(name, noRequestsIn(timeline));
   const plan = planOf(upstreams, workload, timeline);
   if (upstreams.size > 0) yield* scans.count({ workload, query: `${FIELD}:*`, period }, plan);
   const recent = outagesIn(upstreams);
@@ -116,28 +100,28 @@ const merged = (one: Flood, other: Flood): Flood => ({
 export const failedUpstreams: Rule = (workload, timeline) => {
   const { failedRequests } = workload.series;
   if (failedRequests === undefined || sumOf(failedRequests) < STEADY.linesMin) return null;
-  // If much of the proxy's traffic fails, that is the larger trouble.
-  const ofProxy = requestFloodOf(workload, timeline);
-  const isProxyFailing = ofProxy !== null && ofProxy.share >= NOISE.other;
-  if (isProxyFailing && ofProxy.isOngoing) return null;
   return {
     isUnlikely: true,
     async *examine(scans): Sliced<Finding | null> {
+      // If much of the proxy's traffic fails, that is the larger trouble.
+      const [ofProxy] = yield* requestFloodsOf(scans, workload, timeline);
+      const isProxyFailing = ofProxy !== undefined && ofProxy.share >= NOISE.other;
+      if (isProxyFailing && ofProxy.isOngoing) return null;
+      const { fine } = timeline;
       const outages = yield* findOutages(scans, workload, timeline);
       if (outages.size === 0) return null;
       const flood = [...outages.values()].reduce(merged);
       if (isProxyFailing && !flood.isOngoing) return null;
       const names = [...outages.keys()];
       const term = `${anyOf(names)} AND ${failedTermOf(workload)}`;
-      const period = timeline.periodOf(flood.first, flood.last);
-      const lines = yield* scans.newest(LINES_READ, { workload, query: term, period });
+      const lines = yield* failedIn(scans, workload, fine, flood, { query: term });
       const [request] = lines;
-      if (request === undefined || isSlowStart(flood, lines, timeline)) return null;
-      const since = yield* beginOf(scans, workload, timeline, flood, { query: term });
+      if (request === undefined) return null;
+      const since = yield* beginOf(scans, workload, fine, flood, { query: term });
       // The alert sender finds the names by this wording, to omit those of a remote cluster.
       const problem = `${grouped(flood.count)}× 5xx, ${percentOf(flood.share)} of requests to ${names.join(', ')}`;
       const cause = ownCauseOf(lines) ?? requestCauseOf(request, lines);
-      return { ...draftOf('requests', problem, flood, timeline), term, since, ...cause, mayBeKnown: true };
+      return { ...draftOf('requests', problem, flood, fine), term, since, ...cause, mayBeKnown: true };
     },
   };
 };

@@ -148,12 +148,13 @@ describe('a short outage', () => {
       .every(2, from, to, failed);
   const recovered = (name, from, to, failed?) => server(name, from, to, failed).every(20, to, 0, access(200));
 
-  it('is listed as ended, unlike a blip, a partial failure and the probes of a slow start', async () => {
+  it('is listed as ended if it was steady, unlike a burst and the probes of a slow start', async () => {
     const rows = await rowsOf([
       recovered('recent', 270, 90),
       recovered('older', 1500, 1320),
       server('abandoned', 270, 90),
       recovered('blip', 130, 90),
+      recovered('burst', 100, 90).every(0.2, 100, 90, access(503)),
       recovered('partly', 270, 90).every(4, 270, 90, access(200)),
       recovered('starting', 270, 90, access(503).replace('/cart', '/readyz')),
     ]);
@@ -161,7 +162,9 @@ describe('a short outage', () => {
       rows.map((row) => [row.workload, row.count, ageOf(row.since), ageOf(row.ended)]).sort(),
       [
         ['abandoned', 90, 270, 83],
-        ['older', 90, 1500, 1303],
+        ['blip', 20, 130, 83],
+        ['older', 90, 1500, 1313],
+        ['partly', 90, 270, 83],
         ['recent', 90, 270, 83],
       ],
     );
