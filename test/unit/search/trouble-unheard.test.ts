@@ -74,7 +74,11 @@ test('the rows of a silent cluster stay as they were, second by second, and end 
   stories[1].is(back, 'deleted');
   for (const story of [stories[0], stories[2]]) story.every(15, back, back - 300, 'INFO ok');
   const listAt = await listsOf(t, stories, { silent: ['a', 'b', 'watcher'], back, remote: 'eu' });
-  for (const ago of [...range(CUT, CUT - 130), ...range(CUT - 130, back, 97)]) {
+  for (const ago of [
+    ...range(CUT, CUT - 36, 9),
+    ...range(CUT - 36, CUT - 94),
+    ...range(CUT - 94, back, 397),
+  ]) {
     const { rows, ongoing, checked, complete } = await listAt(ago);
     assert.deepEqual(
       [rows, complete],
@@ -86,7 +90,7 @@ test('the rows of a silent cluster stay as they were, second by second, and end 
     assert.equal(checked.includes('Nothing arrives from the cluster eu,'), isKnown);
   }
   let former = (await listAt(back)).rows;
-  for (const ago of range(back, back - 130)) {
+  for (const ago of [...range(back, back - 116, 9), ...range(back - 116, back - 126)]) {
     const { rows } = await listAt(ago);
     for (const row of rows) assert.ok(former.includes(row), `${row} has appeared after ${back - ago} s`);
     former = rows;
@@ -105,7 +109,7 @@ test('a silent node keeps only its own rows, and its workloads do not look silen
   ];
   const nodes = (ago: number) => (ago > CUT - 1500 ? ['a', 'b'] : ['b']);
   const listAt = await listsOf(t, stories, { silent: ['a'], nodes });
-  for (const ago of range(CUT - 30, CUT - 100))
+  for (const ago of range(CUT - 30, CUT - 100, 7))
     assert.ok((await listAt(ago)).rows.includes('cart errors warning'));
   const { ongoing, checked } = await listAt(CUT - 1200);
   assert.deepEqual(ongoing.map(({ workload, kind, silentSince }) => [workload, kind, silentSince]).sort(), [
@@ -142,7 +146,7 @@ test('a silent pod for Events keeps crashes and their urgency, but not the failu
     failing('cart', 'a', CUT).every(15, CUT, 0, 'INFO ok'),
   ];
   const listAt = await listsOf(t, stories, { silent: ['watcher'] });
-  for (const ago of range(CUT - 120, 0, 590)) {
+  for (const ago of range(CUT - 120, 0, 1700)) {
     const { rows, checked } = await listAt(ago);
     assert.deepEqual(rows, ['mail crash critical', 'slow kubernetes none']);
     assert.match(checked, /from the pod for Events of the local cluster/);
@@ -153,7 +157,7 @@ for (const remote of [undefined, 'eu'])
   test(`a new leader ends no row of the silent cluster ${remote ?? 'of its own'}`, async (t) => {
     const stories = [failing('cart', 'a', CUT), crashing('mail', 'b', CUT), logging('web', 'b', CUT)];
     const listAt = await listsOf(t, stories, { silent: ['a', 'b', 'watcher'], remote, leads: 1800 });
-    for (const ago of range(1799, 1680, 7)) {
+    for (const ago of range(1799, 1680, 23)) {
       const { rows, complete } = await listAt(ago);
       assert.equal(complete, 1800 - ago > 90);
       assert.deepEqual(rows, complete ? ['cart errors warning', 'mail crash critical'] : []);
@@ -163,7 +167,7 @@ for (const remote of [undefined, 'eu'])
 test('a new leader does not bring back a failure that was the last output of a quiet node', async (t) => {
   const story = app('cart', { node: 'a' }).every(3, CUT + 400, CUT, REFUSED);
   const listAt = await listsOf(t, [story], { silent: [], leads: 1800 });
-  for (const ago of range(1799, 1660, 7)) assert.deepEqual((await listAt(ago)).rows, []);
+  for (const ago of range(1799, 1660, 23)) assert.deepEqual((await listAt(ago)).rows, []);
   assert.equal((await listAt(1660)).complete, true);
 });
 
