@@ -182,7 +182,8 @@ export class Readiness {
       const isDown = state === 'down';
       Object.assign(workload, isDown ? { recordedMs: nowMs } : { recordedMs: undefined, sinceMs: undefined });
       const message = isDown ? 'The workload has no ready pod' : 'The workload is no longer down';
-      const [since, time] = [isDown ? sinceMs : nowMs, nowMs].map((ms = nowMs) => new Date(ms).toISOString());
+      const since = new Date((isDown && sinceMs) || nowMs).toISOString();
+      const time = new Date(nowMs).toISOString();
       due.push({ namespace, pod, status: { state, message, container: undefined, since, time } });
     }
     return due;
