@@ -37,6 +37,33 @@ const QUOTED_PAIRS = {
   reason: 'A traceback quotes `user=%d items=%d` from source code, and no request had these values.',
 };
 
+/** `dlog patterns --changed` begins with the rows of trouble, and each of them ends with its query. */
+function troubleIn({ rows }: Answer) {
+  const end = rows.findLastIndex((row) => String(row).startsWith('  query  ')) + 1;
+  const headings = rows.slice(0, end).flatMap((row) => (/^\S/.test(String(row)) ? String(row) : []));
+  return { headings, names: headings.map((heading) => heading.split('  ')[0]), rest: rows.slice(end) };
+}
+
+const URGENCY: Correction = {
+  note: 'Rows that raise no alert no longer stand above critical ones',
+  reason: 'A row did not say whether it raises an alert, and a single crash came before an outage.',
+  example: { args: ['patterns', '--changed', ...PERIODS[0].split(' '), '--topic', 'pods*'] },
+  isWrong: (input, answer) =>
+    'args' in input &&
+    input.args.includes('--changed') &&
+    troubleIn(answer).headings.some(
+      (heading) => !/ {2}\[(?:critical|warning|no alert|ended)\] /.test(heading),
+    ),
+  keepsTheRest(_input, before, now) {
+    const [earlier, later] = [before, now].map(troubleIn);
+    return (
+      before.outcome === now.outcome &&
+      isKept(earlier.rest, later.rest) &&
+      earlier.names.every((name) => later.names.includes(name))
+    );
+  },
+};
+
 export const CORRECTIONS: readonly Correction[] = [
   {
     ...QUOTED_PAIRS,
@@ -59,5 +86,6 @@ export const CORRECTIONS: readonly Correction[] = [
     keepsTheRest: (_input, before, now) => isKept(otherJsonFieldsIn(before), otherJsonFieldsIn(now)),
   },
   LONG_VALUES,
+  URGENCY,
   ...SCOPE_CORRECTIONS,
 ];
