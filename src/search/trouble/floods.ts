@@ -10,7 +10,7 @@ import type { Finding, Rule } from './rule.ts';
 import type { Scans, Sliced } from './scans.ts';
 import { type Counts, type Flood, floodsIn, NOISE } from './steady.ts';
 import { mayFlood } from './suspects.ts';
-import { HOUR_MS, type Series, sumOf, type Timeline } from './timeline.ts';
+import { BEFORE_PERIOD_MS, HOUR_MS, type Series, sumOf, type Timeline } from './timeline.ts';
 import type { Workload } from './workloads.ts';
 
 const ERRORS = { query: `${OWN_LINES} AND level:>=error` };
@@ -112,7 +112,10 @@ async function* examine(
 ): Sliced<Finding | null> {
   const areErrors = filter === ERRORS;
   const { fine: timeline, fineFrom } = census.timeline;
-  const recentFrom = areErrors ? fineFrom : timeline.bucketOf(census.timeline.startMsOf(from));
+  // A flood at the start of the census has some of its lines before it.
+  const recentFrom = areErrors
+    ? fineFrom
+    : timeline.bucketOf(census.timeline.startMsOf(from) - BEFORE_PERIOD_MS);
   const recent = timeline.periodOf(recentFrom, timeline.length - 1);
   // If no time stands out, the newest lines show which failures there are, and how much of them is noise.
   const isEven = !mayFlood(census, Number.POSITIVE_INFINITY, from);

@@ -32,6 +32,12 @@ describe('a failure that repeats', () => {
       /CHF/,
       900,
     ],
+    'is an exception in 4% of the lines': [
+      chatty(600).every(24, 600, 0, lines(TRACE)),
+      /^25 errors, 4%/,
+      /CHF/,
+      600,
+    ],
     'is a warning of a chatty caller whose peer is down': [
       chatty(400).every(
         30,
@@ -129,6 +135,12 @@ describe('a failure that repeats', () => {
       'ERROR cannot read the lease',
     ),
     'lasted for a shorter time than it has been absent': chatty(300).every(1, 75, 50, 'ERROR call failed'),
+    'is an exception in barely more than 2% of a few hundred lines': chatty(600).every(
+      44,
+      600,
+      0,
+      lines(TRACE),
+    ),
     'has always been a small part of the work': chatty(600).every(20, 600, 0, 'ERROR payment failed'),
     "is a probe's connection": app().every(10, 900, 0, 'http: TLS handshake error from 10.0.0.1:4000: EOF'),
   };
@@ -168,6 +180,16 @@ describe('a short outage', () => {
         ['recent', 90, 270, 83],
       ],
     );
+  });
+
+  it('of probes alone is listed after five minutes, and at once if other requests failed first', async () => {
+    const probe = access(503).replace('/cart', '/readyz');
+    const rows = await rowsOf([
+      server('starting', 200, 0, probe),
+      server('stuck', 330, 0, probe),
+      server('removed', 200, 160).every(2, 160, 0, probe),
+    ]);
+    assert.deepEqual(rows.map(({ workload }) => workload).sort(), ['removed', 'stuck']);
   });
 
   for (const path of ['/readyz', '/cart'])
