@@ -31,11 +31,11 @@ export class Identity {
   async learn(): Promise<void> {
     const { topics } = this.wording;
     const readable = await this.#readTopics();
-    const selected = readable.filter(({ name }) => selects(topics, name));
-    // The topics of namespaces come and go. They sort after the topic whose name they extend.
-    const [first] = selected.sort((one, other) => (one.name < other.name ? -1 : 1));
+    // The topics of namespaces come and go, and sort after the topic whose name they extend. The chart names remote clusters last.
+    const sorted = readable.toSorted((one, other) => (one.name < other.name ? -1 : 1));
+    const [first] = topics.flatMap((pattern) => sorted.find(({ name }) => selects([pattern], name)) ?? []);
     if (first === undefined) throw new Error(`no topic that the token can read matches ${topics.join(', ')}`);
-    this.#install = installOf(selected.find(({ name }) => name === PODS_TOPIC) ?? first);
+    this.#install = installOf(readable.find(({ name }) => name === PODS_TOPIC) ?? first);
     this.#possible = new Set(readable.map(installOf));
   }
 
