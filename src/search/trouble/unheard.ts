@@ -221,8 +221,9 @@ export class Silences {
         const isStale = goesOn && isOfEvents(present) && isOfEvents(past) && silence.state !== 'unknown';
         if (goesOn && !isStale && !isMoreUrgent(urgencyOf(past), urgencyOf(present))) continue;
         if (!(yield* this.#dependsOn(silence, workload, past))) continue;
-        // A problem that ended long ago must not return with each new leader.
-        if (silence.state === 'unknown') isInDoubt = true;
+        // A problem that ended long ago must not return with each new leader. The last Event of a quiet namespace is often
+        // a harmless one, such as a single exit, which must not make every list of a new leader incomplete.
+        if (silence.state === 'unknown') isInDoubt ||= urgencyOf(past) !== 'none';
         else found.set(workload, isCertain(silence) ? { ...past, silentSince: silence.sinceMs } : past);
       }
     }

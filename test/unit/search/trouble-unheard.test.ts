@@ -171,6 +171,19 @@ test('a new leader does not bring back a failure that was the last output of a q
   assert.equal((await listAt(1660)).complete, true);
 });
 
+test('the list of a new leader is complete if the last Event was harmless, but not if it raised an alert', async (t) => {
+  const stories = [
+    logging('once', 'a', 0).is(START, 'ready').exits(CUT, 1),
+    crashing('mail', 'a', CUT).every(15, CUT, 0, 'INFO ok'),
+  ];
+  const listAt = await listsOf(t, stories, { silent: [], leads: 1800 });
+  for (const ago of [1799, 1780, 1700]) {
+    const { rows, complete } = await listAt(ago, 'workload:=once');
+    assert.deepEqual([rows, complete], [[], true]);
+    assert.equal((await listAt(ago, 'workload:=mail')).complete, false);
+  }
+});
+
 test('rows stay while a collector that is back has not sent its backlog', async (t) => {
   const listAt = await listsOf(t, [failing('cart', 'a', CUT - 500)], { silent: ['a'], back: CUT - 1800 });
   assert.deepEqual((await listAt(CUT - 1900)).rows, ['cart errors warning']);
