@@ -184,6 +184,25 @@ test('the list of a new leader is complete if the last Event was harmless, but n
   }
 });
 
+test('a new leader that does not hear the pod for Events brings back no Job that failed long ago', async (t) => {
+  const failed = (name: string, ago: number) =>
+    app(name, { kind: 'Job', node: 'a' })
+      .exits(ago + 2, 1)
+      .event(ago + 1, 'warn', 'BackoffLimitExceeded: Job has reached the specified backoff limit', 'workload')
+      .is(ago, 'deleted');
+  const stories = [failed('old', CUT), failed('recent', 1900), logging('web', 'a', 0)];
+  const listAt = await listsOf(t, stories, { silent: ['watcher'], leads: 1800 });
+  for (const ago of [1780, 1700, 1500]) {
+    const { rows, complete } = await listAt(ago, 'workload:=old');
+    assert.deepEqual([rows, complete], [[], true]);
+    const recent = await listAt(ago, 'workload:=recent');
+    assert.deepEqual(
+      recent.ongoing.map(({ urgency }) => urgency),
+      ['critical'],
+    );
+  }
+});
+
 test('rows stay while a collector that is back has not sent its backlog', async (t) => {
   const listAt = await listsOf(t, [failing('cart', 'a', CUT - 500)], { silent: ['a'], back: CUT - 1800 });
   assert.deepEqual((await listAt(CUT - 1900)).rows, ['cart errors warning']);
