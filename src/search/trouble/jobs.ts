@@ -109,7 +109,7 @@ async function* urgencyOfAttempts(
   if (runs.failures.length > 0) return urgencyOfFailed(workload, runs);
   if (timeline.ageMsOf(newest.timeMs) > RETRY_MS) {
     const period = { ...timeline.period, sinceMs: newest.timeMs - SECOND_MS };
-    const retries = yield* eventsOf(scans, workload, ['SuccessfulCreate', 'Started'], period);
+    const retries = yield* eventsOf(scans, workload, ['SuccessfulCreate', 'Started', 'Suspended'], period);
     // The Event of the failure is missing. An attempt may have started in the second in which it failed.
     if (!retries.some(({ timeMs, fields }) => timeMs > newest.timeMs || fields.pod !== newest.fields.pod))
       return urgencyOfFailed(workload, runs);

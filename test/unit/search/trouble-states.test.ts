@@ -105,6 +105,12 @@ describe('a crash', () => {
     assert.equal((await rowOf(once().stops(999).is(995, 'deleted'))).ended, undefined);
   });
 
+  it('of a Job that is suspended before its retry is no failure', async () => {
+    const once = () => app('once', { kind: 'Job' }).exits(1000, 1);
+    const suspended = once().event(995, 'info', 'Suspended: Job suspended', 'workload');
+    assert.deepEqual([(await rowOf(once())).urgency, (await rowOf(suspended)).urgency], ['critical', 'none']);
+  });
+
   it('of a CronJob has ended when its pod is deleted and its next Job is overdue', async () => {
     const creates = (ago, story) =>
       story.event(ago, 'info', 'SuccessfulCreate: Created job job-1', 'workload');
