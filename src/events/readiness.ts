@@ -23,6 +23,12 @@ interface Member {
   readonly list: number | undefined;
 }
 
+/** A time in which Kubernetes has refused to create a pod. */
+interface Refusal {
+  readonly sinceMs: number;
+  readonly lastMs: number;
+}
+
 /** What the next watcher must know of a workload that is down. */
 interface Saved {
   readonly namespace: string | undefined;
@@ -32,8 +38,7 @@ interface Saved {
   sinceMs?: number | undefined;
   /** The time of its last line, while the log says that it is down. */
   recordedMs?: number | undefined;
-  /** Until then it wants a pod that Kubernetes has refused to create. */
-  refusedUntilMs?: number | undefined;
+  refusal?: Refusal | undefined;
 }
 
 interface Workload extends Saved {
@@ -43,6 +48,8 @@ interface Workload extends Saved {
   foundMs?: number | undefined;
   /** A pod has done its work since the last round. */
   hasSucceeded?: boolean;
+  /** Pods that lack since this time or longer have been overtaken by a later run, so the workload does not depend on them. */
+  overtakenMs?: number;
 }
 
 /** The pods of an operator's object belong together, but the static pods of a node do not. */
@@ -55,14 +62,26 @@ const runsToCompletion = ({ spec }: V1Pod): boolean => (spec?.restartPolicy ?? '
 const hasSucceeded = (pod: V1Pod): boolean =>
   runsToCompletion(pod) && pod.status?.phase === 'Succeeded' && !pod.metadata?.deletionTimestamp;
 
+/** Whether the controller's next attempt is still to be expected. */
+const holds = ({ sinceMs, lastMs }: Refusal, nowMs: number): boolean =>
+  nowMs - lastMs < Math.min(REPLACING_MS + 2 * Math.max(0, lastMs - sinceMs), RETRY_MS_MAX);
+
+/** Whether the controller has created a pod, or wants none any more. A CronJob creates only Jobs. */
+const endsRefusal = ({ reason, message = '', involvedObject }: CoreV1Event): boolean =>
+  reason === 'Suspended' ||
+  (reason === 'SuccessfulCreate' && involvedObject.kind !== 'CronJob') ||
+  (reason === 'ScalingReplicaSet' && /\bto 0\b/.test(message));
+
 function memberOf(pod: V1Pod, nowMs: number): Omit<Member, 'list'> & { sinceMs: number } {
   const { state, sinceMs = nowMs, dueMs = NEVER } = statusOf(pod, nowMs) ?? {};
   const isMarked = pod.metadata?.deletionTimestamp !== undefined;
   if (state === 'ready') return { worksMs: sinceMs, lacksMs: NEVER, sinceMs };
   if (state === 'unscheduled' || state === 'waiting') return { worksMs: NEVER, lacksMs: sinceMs, sinceMs };
-  if (state !== 'unready' && state !== 'restarting') return { worksMs: NEVER, lacksMs: NEVER, sinceMs };
-  // A pod that runs to completion serves nobody, so it works once it has started.
-  if (runsToCompletion(pod)) return { worksMs: sinceMs, lacksMs: NEVER, sinceMs };
+  const isUnready = state === 'unready' || state === 'restarting';
+  // A pod that runs to completion serves nobody, so it works once it has started. It has no state between the end of a container and its own.
+  if (runsToCompletion(pod) && (isUnready || (state === undefined && pod.spec?.nodeName)))
+    return { worksMs: sinceMs, lacksMs: NEVER, sinceMs };
+  if (!isUnready) return { worksMs: NEVER, lacksMs: NEVER, sinceMs };
   return { worksMs: NEVER, lacksMs: isMarked ? dueMs : sinceMs, sinceMs };
 }
 
@@ -76,11 +95,12 @@ function advance(workload: Workload, nowMs: number): 'down' | 'up' | null {
   let [worksMs, lacksMs] = [NEVER, NEVER];
   for (const member of workload.members.values()) {
     worksMs = Math.min(worksMs, member.worksMs);
-    lacksMs = Math.min(lacksMs, member.lacksMs);
+    if (member.lacksMs > (workload.overtakenMs ?? -1)) lacksMs = Math.min(lacksMs, member.lacksMs);
   }
   if (workload.hasSucceeded) worksMs = 0;
   workload.hasSucceeded = false;
-  const wants = lacksMs <= nowMs || nowMs < (workload.refusedUntilMs ?? 0);
+  if (nowMs - (workload.refusal?.lastMs ?? nowMs) >= RETRY_MS_MAX) workload.refusal = undefined;
+  const wants = lacksMs <= nowMs || (workload.refusal !== undefined && holds(workload.refusal, nowMs));
   if (wants || workload.wantedMs === undefined) workload.wantedMs = nowMs;
   const isIdle = lacksMs === NEVER && nowMs - workload.wantedMs > REPLACING_MS;
   if (workload.recordedMs !== undefined) {
@@ -97,6 +117,8 @@ function advance(workload: Workload, nowMs: number): 'down' | 'up' | null {
 
 export class Readiness {
   readonly #workloads = new Map<string, Workload>();
+  /** The time of the first round. */
+  #startMs: number | undefined;
 
   /** Takes the `saved` of the previous watcher. Throws if that is damaged. */
   restore(saved: string): void {
@@ -107,8 +129,8 @@ export class Readiness {
   get saved(): string {
     const down = [...this.#workloads].filter(([, { recordedMs }]) => recordedMs !== undefined);
     return savedListOf(
-      down.map(([key, { namespace, pod, sinceMs, recordedMs, refusedUntilMs }]) => {
-        return { key, namespace, pod: { ...pod, labels: undefined }, sinceMs, recordedMs, refusedUntilMs };
+      down.map(([key, { namespace, pod, sinceMs, recordedMs, refusal }]) => {
+        return { key, namespace, pod: { ...pod, labels: undefined }, sinceMs, recordedMs, refusal };
       }),
       SAVED_CHARS_MAX,
     );
@@ -136,8 +158,9 @@ export class Readiness {
       postpone(workload, isLacking ? Math.min(sinceMs, nowMs) : nowMs);
     // A short run may never be seen ready.
     const wasLive = hasWorked || (before !== undefined && before.lacksMs !== NEVER);
-    if (wasLive && hasSucceeded(object)) workload.hasSucceeded = true;
-    if (before === undefined && list === undefined) workload.refusedUntilMs = undefined;
+    if (wasLive && hasSucceeded(object))
+      Object.assign(workload, { hasSucceeded: true, overtakenMs: nowMs - PATIENCE_MS });
+    if (before === undefined && list === undefined) workload.refusal = undefined;
     if (isLacking && workload.recordedMs === undefined) workload.pod = pod;
     if (type === 'DELETED') workload.members.delete(uid);
     else workload.members.set(uid, { ...member, list });
@@ -145,20 +168,25 @@ export class Readiness {
 
   /** Only the Events of its controller show that a workload without pods wants some. */
   noteEvent(event: CoreV1Event, nowMs: number): void {
-    const { involvedObject, metadata, reason, type, firstTimestamp } = event;
+    const { involvedObject, metadata, reason, firstTimestamp } = event;
     const { kind = '', name = '', namespace } = involvedObject;
     const owner = { kind, name };
     if (namespace !== metadata.namespace || Object.keys(workloadOf(owner)).length === 0) return;
     const pod = { owner } as PodIdentity;
     const known = this.#workloads.get(keyOf(namespace, pod));
-    if (known && type === 'Normal') known.refusedUntilMs = undefined;
-    if (reason !== 'FailedCreate') return;
     const lastMs = Math.min(lastMsOf(event) ?? nowMs, nowMs);
-    // A workload with pods has a history of its own, and the Event may be older than that.
-    const firstMs = known?.members.size ? lastMs : new Date(firstTimestamp ?? lastMs).getTime();
-    const sinceMs = known?.sinceMs ?? Math.min(firstMs, lastMs);
-    const refusedUntilMs = lastMs + Math.min(REPLACING_MS + 2 * Math.max(0, lastMs - sinceMs), RETRY_MS_MAX);
-    if (refusedUntilMs > nowMs) Object.assign(this.#workloadOf(namespace, pod), { sinceMs, refusedUntilMs });
+    // A list has the Events in the order of their names.
+    if (lastMs < (known?.refusal?.lastMs ?? 0)) return;
+    if (known && endsRefusal(event)) known.refusal = undefined;
+    if (reason !== 'FailedCreate') return;
+    // The first time of an Event may be that of an earlier occasion, so it counts only for what this watcher cannot have seen.
+    const isUnseen = nowMs - (this.#startMs ?? nowMs) < RETRY_MS_MAX;
+    const firstMs =
+      known?.refusal?.sinceMs ?? (isUnseen ? new Date(firstTimestamp ?? lastMs).getTime() : lastMs);
+    // A workload with pods has a history of its own.
+    const sinceMs = known?.sinceMs ?? (known?.members.size ? lastMs : Math.min(firstMs, lastMs));
+    const refusal = { sinceMs, lastMs };
+    if (holds(refusal, nowMs)) Object.assign(this.#workloadOf(namespace, pod), { sinceMs, refusal });
   }
 
   /** The pods that a whole list lacks were deleted while nothing watched them. */
@@ -173,11 +201,12 @@ export class Readiness {
 
   /** The lines to send now. They count as recorded, so `saved` must not be stored before they are. */
   takeDue(nowMs: number) {
+    this.#startMs ??= nowMs;
     const due = [];
     for (const [key, workload] of this.#workloads) {
       const state = advance(workload, nowMs);
-      const { namespace, pod, members, sinceMs } = workload;
-      if (members.size === 0 && sinceMs === undefined) this.#workloads.delete(key);
+      const { namespace, pod, members, sinceMs, refusal } = workload;
+      if (members.size === 0 && sinceMs === undefined && refusal === undefined) this.#workloads.delete(key);
       if (state === null) continue;
       const isDown = state === 'down';
       Object.assign(workload, isDown ? { recordedMs: nowMs } : { recordedMs: undefined, sinceMs: undefined });

@@ -60,12 +60,19 @@ const REPLACING_KINDS: readonly unknown[] = ['ReplicaSet', 'ReplicationControlle
 function statusOfMarked({ metadata = {}, spec, status }: V1Pod, nowMs: number): Status {
   const controller = metadata.ownerReferences?.find((one) => one.controller);
   if (controller === undefined || REPLACING_KINDS.includes(controller.kind)) return deletedAt(nowMs);
+  const hasStopped = status?.phase === 'Succeeded' || status?.phase === 'Failed';
+  // Nothing waits for a pod that has run to completion.
+  if (hasStopped && (spec?.restartPolicy ?? 'Always') !== 'Always') return deletedAt(nowMs);
   // The timestamp is the end of the grace period.
   const overdueMs = msOf(metadata.deletionTimestamp);
   const markedMs = overdueMs - 1000 * (metadata.deletionGracePeriodSeconds ?? 0);
   const ready = status?.conditions?.find(({ type }) => type === 'Ready');
   const unreadyMs = ready?.status === 'False' ? msOf(ready.lastTransitionTime) : overdueMs;
-  const message = `The pod is marked for deletion, but node ${spec?.nodeName} has not removed it`;
+  const isHeld = (hasStopped || !spec?.nodeName) && metadata.finalizers?.length;
+  const holder = isHeld
+    ? `the finalizer ${metadata.finalizers?.[0]} keeps it`
+    : `node ${spec?.nodeName} has not removed it`;
+  const message = `The pod is marked for deletion, but ${holder}`;
   return lasting('unready', message, unreadyMs < markedMs - LASTING_MS ? unreadyMs : overdueMs);
 }
 

@@ -14,7 +14,10 @@ function pod(name: string, state: string, since: number, { kind = 'ReplicaSet', 
     status: state === 'ready' ? 'True' : 'False',
     lastTransitionTime: timeAt(since),
   };
-  const running = { name: 'app', ready: state !== 'unready', state: { running: { startedAt: timeAt(0) } } };
+  const running =
+    state === 'exited'
+      ? { name: 'app', ready: false, state: { terminated: { exitCode: 0 } } }
+      : { name: 'app', ready: state !== 'unready', state: { running: { startedAt: timeAt(0) } } };
   const isPending = state === 'pending' || state === 'gated';
   return {
     metadata: {
@@ -55,12 +58,18 @@ const listed =
     all.endList(nowMs, nowMs);
   };
 const told =
-  (reason: string, second: number, first = second) =>
+  (
+    reason: string,
+    second: number,
+    first = second,
+    { kind = 'ReplicaSet', name = 'web-5d7f5dd879', message = '' } = {},
+  ) =>
   (all: Readiness, nowMs: number) =>
     all.noteEvent(
       {
         metadata: { namespace: 'shop' },
-        involvedObject: { kind: 'ReplicaSet', namespace: 'shop', name: 'web-5d7f5dd879' },
+        involvedObject: { kind, namespace: 'shop', name },
+        message,
         type: reason === 'FailedCreate' ? 'Warning' : 'Normal',
         reason,
         firstTimestamp: timeAt(first),
@@ -83,6 +92,8 @@ const linesOf = (...given: Parameters<typeof dueOf>): string[] =>
 const SET = { kind: 'StatefulSet' };
 const JOB = { kind: 'Job' };
 const serving = (options = {}) => listed(pod('a', 'ready', -900, options));
+const scaled = (second: number, message: string) =>
+  told('ScalingReplicaSet', second, second, { kind: 'Deployment', name: 'web', message });
 const STORIES: Record<string, [steps: object, lines: string[]]> = {
   'gets no node': [{ 0: added(pod('a', 'pending', 0)) }, ['303 down']],
   'gets a node, but never becomes ready': [
@@ -187,6 +198,39 @@ const STORIES: Record<string, [steps: object, lines: string[]]> = {
     { 0: added(pod('a', 'pending', 0, JOB)), 400: changed(pod('a', 'done', 400, JOB)) },
     ['303 down', '400 up'],
   ],
+  'is a Job whose pods exit before they are seen running': [
+    Object.fromEntries(
+      Array.from({ length: 20 }, (_, run) => 60 * run).flatMap((at) => [
+        [at, added(pod(`p${at}`, 'pending', at, JOB))],
+        [at + 6, ['exited', 'done'].map((is) => changed(pod(`p${at}`, is, at, JOB)))],
+      ]),
+    ),
+    [],
+  ],
+  'is a Job whose stuck pod is overtaken, and whose next pod is stuck too': [
+    {
+      0: added(pod('a', 'pending', 0, JOB)),
+      400: added(pod('b', 'pending', 400, JOB)),
+      410: changed(pod('b', 'done', 410, JOB)),
+      1000: added(pod('c', 'pending', 1000, JOB)),
+    },
+    ['303 down', '410 up', '1303 down'],
+  ],
+  'cannot create a pod, whatever other or older Events say': [
+    {
+      ...refusals(0, 41, 82, 164, 328, 655),
+      400: scaled(400, 'Scaled up replica set web-5d7f5dd879 from 1 to 2'),
+      700: told('SuccessfulCreate', -50),
+    },
+    ['303 down'],
+  ],
+  'cannot create a pod, until it is scaled to zero': [
+    {
+      ...refusals(0, 41, 82, 164, 328),
+      400: scaled(400, 'Scaled down replica set web-5d7f5dd879 from 1 to 0'),
+    },
+    ['303 down', '460 up'],
+  ],
   'cannot create its first pod, until it is deleted': [
     refusals(0, 20, 41, 82, 164, 328),
     ['303 down', '1104 up'],
@@ -198,6 +242,34 @@ const STORIES: Record<string, [steps: object, lines: string[]]> = {
 };
 for (const [name, [steps, lines]] of Object.entries(STORIES))
   test(`the lines of a workload that ${name}`, () => assert.deepEqual(linesOf(steps), lines));
+
+test('a refusal continues an earlier one only if no pod was created between them', () => {
+  const refused = { 3000: told('FailedCreate', 3000, -9000), 3400: told('FailedCreate', 3400, -9000) };
+  const created = { 3020: told('SuccessfulCreate', 3020), 3420: told('SuccessfulCreate', 3420) };
+  assert.deepEqual([linesOf(refused, 3500), linesOf({ ...refused, ...created }, 3500)], [['3403 down'], []]);
+});
+
+test("the Events of a CronJob do not end its Job's refusal", () => {
+  const of = (kind: string, name: string) => (reason: string, second: number) => ({
+    [second]: told(reason, second, second, { kind, name }),
+  });
+  const [job, cron] = [of('Job', 'sync-29834467'), of('CronJob', 'sync')];
+  const steps = [0, 41, 82, 164, 328, 655].map((second) => job('FailedCreate', second));
+  Object.assign(steps[0], ...steps, cron('JobAlreadyActive', 400), cron('SuccessfulCreate', 700));
+  assert.deepEqual(linesOf(steps[0]), ['303 down']);
+});
+
+test('a finalizer is named, but a pod that has run to completion is not stuck', () => {
+  const of = (restartPolicy: string) => {
+    const held = pod('a', 'done', 0, { kind: 'Workflow', marked: 300, grace: 0 });
+    Object.assign(held.metadata, { finalizers: ['example.com/backup'] });
+    return statusOf({ ...held, spec: { ...held.spec, restartPolicy } }, msAt(400)).message;
+  };
+  assert.deepEqual(
+    [of('Never'), of('Always')],
+    ['The pod is deleted', 'The pod is marked for deletion, but the finalizer example.com/backup keeps it'],
+  );
+});
 
 test('the line of an outage is repeated, has its start, and is not that of a pod', () => {
   const due = dueOf({ 0: added(pod('a', 'pending', 0)) }, 2500);
