@@ -131,12 +131,13 @@ async function* descriptionOfRestarts(
   return { ...facts, problem: 'keeps restarting', ...cause };
 }
 
-/** SIGTERM comes from outside, and an exit with 0 may be intended. They count only in a loop. */
+/** SIGTERM comes from outside, and an exit with 0 may be intended. They count only in a loop, or nearly so. */
 const isCrash = ({ how, isForProbe }: Exit): boolean => isForProbe || (how !== undefined && how !== '143');
+const hasCrashed = ({ exits, isRelapse }: Series): boolean => isRelapse || exits.some(isCrash);
 const isOutOfMemory = ({ last }: Series): boolean => last.how === 'OOMKilled';
 /** 137 is the code of SIGKILL. */
 const isKill = (one: Series): boolean => isOutOfMemory(one) || one.last.isForProbe || one.last.how === '137';
-const isOwnFault = (one: Series): boolean => !one.isOfBoot && !one.isOfStop && one.exits.some(isCrash);
+const isOwnFault = (one: Series): boolean => !one.isOfBoot && !one.isOfStop && hasCrashed(one);
 
 /** The occasions on which a workload crashed, the oldest first. Replicas that lose a dependency exit together, and a loop counts once. */
 function occasionsIn(all: readonly Series[]): Series[][] {
@@ -207,7 +208,7 @@ export const endedOf = (lastMs: number, endMs: number, timeline: Timeline): Pick
 
 const newestFirst = (all: readonly Series[]): Series[] =>
   all
-    .filter(({ exits }) => exits.length > 1 || exits.some(isCrash))
+    .filter((one) => one.exits.length > 1 || hasCrashed(one))
     .sort((one, other) => other.last.timeMs - one.last.timeMs);
 
 /** The series of the timeline. Earlier ones are read only if they may show that the latest crash is a repeat. */

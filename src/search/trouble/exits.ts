@@ -74,6 +74,8 @@ export class Series {
   /** Whether all its exits happened while a node booted, and while its pod was stopped. */
   isOfBoot = true;
   isOfStop = true;
+  /** Whether its container had only just recovered from a failed run. */
+  isRelapse = false;
 
   constructor(pod: Pod, container: string) {
     this.pod = pod;
@@ -138,6 +140,7 @@ function seriesIn(marks: readonly Mark[]): Series[] {
     const add = (exit: Exit): void => {
       const series = open ?? new Series(pod, container);
       if (open === undefined) all.push(series);
+      if (!open && exit.how && latest) series.isRelapse = timeMs - latest.last.timeMs <= LOOP_MS;
       pod.series.set(container, series);
       // A watcher that restarts may report an exit twice, and the exit after a kill is that kill.
       const isKilled = exit.how && open?.last.isForProbe && !open.last.how;

@@ -113,13 +113,15 @@ function urgencyOfWarnings(warning: Line, times: Times, workload: Workload, time
   return warningIf(repeats(times) || (stays && timeline.ageMsOf(times.firstMs) >= PATIENCE_MS));
 }
 
-/** The newest eviction, if they go on. Each is over at once, because the pod is replaced. */
+/** The newest eviction, if they go on. Each is over at once, because the pod is replaced, so they hold for two more cycles. */
 function repeatedEvictionIn(warnings: readonly Line[], timeline: Timeline): Line[] {
   const all = warnings.filter(({ fields }) => fields.reason === 'Evicted');
   const [newest] = all;
   if (newest === undefined) return [];
   const times = { count: all.length, firstMs: (all.at(-1) as Line).timeMs, lastMs: newest.timeMs };
-  return repeats(times) && timeline.ageMsOf(newest.timeMs) <= REPEATED_MS.kubelet ? [newest] : [];
+  const cycleMs = (times.lastMs - times.firstMs) / (times.count - 1);
+  const holdsMs = Math.min(Math.max(REPEATED_MS.kubelet, 2 * cycleMs), REPEATED_MS.any);
+  return repeats(times) && timeline.ageMsOf(newest.timeMs) <= holdsMs ? [newest] : [];
 }
 
 export function findingOf(
@@ -166,7 +168,7 @@ async function* mayHold(
 ): Sliced<boolean> {
   let may = false;
   const adderOf: CountPlan['adderOf'] = (_, [reason]) => {
-    const holdsMs = holdsMsOf(meaningOfReason(reason ?? ''));
+    const holdsMs = reason === 'Evicted' ? REPEATED_MS.any : holdsMsOf(meaningOfReason(reason ?? ''));
     return (timeMs) => {
       may ||= timeline.ageMsOf(timeMs) <= holdsMs;
     };
