@@ -24,7 +24,8 @@ function workload(kind: string, name: string, replicas: number, more: object) {
   const { spec } = scriptPod(name, 'setInterval(() => console.log("serving"), 5000)', {
     restartPolicy: 'Always',
   });
-  const template = { metadata: { labels }, spec: { ...spec, ...more } };
+  // Without a grace period, Kubernetes would remove a pod without waiting for its node.
+  const template = { metadata: { labels }, spec: { ...spec, terminationGracePeriodSeconds: 30, ...more } };
   return {
     apiVersion: 'apps/v1',
     kind,
