@@ -115,19 +115,32 @@ function advance(workload: Workload, nowMs: number): 'down' | 'up' | null {
   return nowMs - (workload.foundMs ?? nowMs) >= SETTLING_MS ? 'down' : null;
 }
 
+/** Whether time alone changes nothing about a workload that has just been advanced. */
+const isSettled = ({ sinceMs, recordedMs, refusal, members }: Workload): boolean =>
+  (sinceMs ?? recordedMs ?? refusal) === undefined &&
+  [...members.values()].every(({ lacksMs }) => lacksMs === NEVER);
+
 export class Readiness {
   readonly #workloads = new Map<string, Workload>();
   /** The time of the first round. */
   #startMs: number | undefined;
+  /** Those that have changed or are not settled. A round visits only these, so healthy pods cost it nothing. */
+  readonly #unsettled = new Map<string, Workload>();
 
   /** Takes the `saved` of the previous watcher. Throws if that is damaged. */
   restore(saved: string): void {
     for (const { key, ...one } of JSON.parse(saved) as (Saved & { key: string })[])
-      this.#workloads.set(key, { ...one, members: new Map() });
+      this.#keep(key, { ...one, members: new Map() });
+  }
+
+  #keep(key: string, workload: Workload): Workload {
+    this.#workloads.set(key, workload);
+    this.#unsettled.set(key, workload);
+    return workload;
   }
 
   get saved(): string {
-    const down = [...this.#workloads].filter(([, { recordedMs }]) => recordedMs !== undefined);
+    const down = [...this.#unsettled].filter(([, { recordedMs }]) => recordedMs !== undefined);
     return savedListOf(
       down.map(([key, { namespace, pod, sinceMs, recordedMs, refusal }]) => {
         return { key, namespace, pod: { ...pod, labels: undefined }, sinceMs, recordedMs, refusal };
@@ -138,9 +151,7 @@ export class Readiness {
 
   #workloadOf(namespace: string | undefined, pod: PodIdentity): Workload {
     const key = keyOf(namespace, pod);
-    const workload = this.#workloads.get(key) ?? { namespace, pod, members: new Map() };
-    this.#workloads.set(key, workload);
-    return workload;
+    return this.#keep(key, this.#workloads.get(key) ?? { namespace, pod, members: new Map() });
   }
 
   notePod({ type, object }: Change<V1Pod>, nowMs: number, list?: number): void {
@@ -191,10 +202,11 @@ export class Readiness {
 
   /** The pods that a whole list lacks were deleted while nothing watched them. */
   endList(list: number, nowMs: number): void {
-    for (const workload of this.#workloads.values())
+    for (const [key, workload] of this.#workloads)
       for (const [uid, member] of workload.members) {
         if (member.list === list) continue;
         workload.members.delete(uid);
+        this.#unsettled.set(key, workload);
         if (member.worksMs !== NEVER) postpone(workload, nowMs);
       }
   }
@@ -203,10 +215,12 @@ export class Readiness {
   takeDue(nowMs: number) {
     this.#startMs ??= nowMs;
     const due = [];
-    for (const [key, workload] of this.#workloads) {
+    for (const [key, workload] of this.#unsettled) {
       const state = advance(workload, nowMs);
       const { namespace, pod, members, sinceMs, refusal } = workload;
-      if (members.size === 0 && sinceMs === undefined && refusal === undefined) this.#workloads.delete(key);
+      const isGone = members.size === 0 && sinceMs === undefined && refusal === undefined;
+      if (isGone) this.#workloads.delete(key);
+      if (isGone || isSettled(workload)) this.#unsettled.delete(key);
       if (state === null) continue;
       const isDown = state === 'down';
       Object.assign(workload, isDown ? { recordedMs: nowMs } : { recordedMs: undefined, sinceMs: undefined });
