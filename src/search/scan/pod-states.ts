@@ -4,7 +4,7 @@
 // A compact line has the mark in a header, which its text cannot reach. In any other record, a member of the program's JSON can imitate
 // the mark. Such a record is hidden only if it holds nothing but a state, and the index cannot tell that.
 import { POD_STATE_LABEL } from '../../contract/pod-states.ts';
-import { compactField, type OpenBlock } from '../blocks/block.ts';
+import { compactField, type OpenBlock, sourceField } from '../blocks/block.ts';
 import { MISSING } from '../blocks/layout.ts';
 import type { Entry } from '../fields/entry.ts';
 import { RESOURCE } from '../fields/shipped.ts';
@@ -12,8 +12,9 @@ import { NO, UNSURE } from '../filter/match-mask.ts';
 import type { Records } from '../records/records.ts';
 import type { Summary } from '../summaries/summary.ts';
 
-const MARK = `k8s.pod.label.${POD_STATE_LABEL}`;
-const COMPACT_MARK = compactField(RESOURCE + MARK);
+const LABEL = `k8s.pod.label.${POD_STATE_LABEL}`;
+const MARK = sourceField(LABEL);
+const COMPACT_MARK = compactField(RESOURCE + LABEL);
 
 /** The fields of a state in OTLP's JSON form: those around its line, and those in it. */
 const WRAPPING_FIELD = /^(?:time|observedTime|severityNumber|service)$|^(?:attributes|resource|scope)\./;

@@ -127,3 +127,12 @@ test('the index alone hides the states among compact lines', async () => {
   assert.ok(dropStateStreams(Summary.of(one.block), streams));
   assert.deepEqual([...rows, ...streams], [YES, NO, YES, NO]);
 });
+
+test('a field of a line with the name of the mark makes no search read records', async () => {
+  const names = ['k8s.pod.label.dlog:state', 'body.k8s.pod.label.dlog:state'];
+  using one = await indexed(names.map((name) => ({ value: JSON.stringify({ msg: 'up', [name]: 'true' }) })));
+  const rows = Uint8Array.of(YES, YES);
+  dropStateRows(one.block, rows);
+  assert.deepEqual([...rows], [YES, YES]);
+  assert.ok(dropStateStreams(Summary.of(one.block), Uint8Array.of(YES)));
+});
