@@ -6,6 +6,7 @@ import type { CountPlan } from './counter.ts';
 import { CRASHES, ROLLOUTS } from './events.ts';
 import { FAILURES } from './exits.ts';
 import { COMPLAINTS, complaintsFromOf } from './floods.ts';
+import { dropRecovered } from './recovered.ts';
 import { mayFailRequests, REQUEST_STATUS_FIELDS, requestsFromOf, statusAt } from './requests.ts';
 import type { Scans, Sliced } from './scans.ts';
 import { STEADY } from './steady.ts';
@@ -98,6 +99,7 @@ export class Census {
       if (mayFailRequests(workload, timeline, this.#requestsFrom))
         yield* this.#scans.count({ query: '', workload, period }, this.#requestsPlan);
     yield* this.#countFailures();
+    yield* dropRecovered(this.#scans, timeline, this.#workloads);
   }
 
   /** Many healthy workloads have warnings or reboots a few times a day. One count for all of them saves reading the Events of each. */

@@ -67,9 +67,13 @@ function chosenOf(first: Finding, later: Finding): Finding {
   return first.kind === 'crash' && later.kind === 'kubernetes' ? { ...first, urgency } : later;
 }
 
+/** Whether only a more urgent finding can replace this one. */
+const isFirm = ({ ended, isFading, mayBeKnown }: Finding): boolean =>
+  ended === undefined && !isFading && !mayBeKnown;
+
 /** Whether no later rule can replace this finding. Only the first rules have an urgency, and the others are all warnings. */
-const isFinal = ({ isFading, mayBeKnown, urgency = 'critical' }: Finding): boolean =>
-  !isFading && !mayBeKnown && urgency === 'critical';
+const isFinal = (finding: Finding): boolean =>
+  isFirm(finding) && (finding.urgency ?? 'critical') === 'critical';
 
 export class TroubleSearch implements Collector {
   readonly #output: OutputOf<'trouble'>;
@@ -222,10 +226,13 @@ export class TroubleSearch implements Collector {
   async *#examine(workload: Workload, suspicions: readonly Suspicion[]): Sliced<void> {
     let worst: Finding | null = null;
     for (const suspicion of suspicions) {
-      const finding = yield* suspicion.examine(this.#scans);
+      const finding: Finding | null = yield* suspicion.examine(
+        this.#scans,
+        worst && isFirm(worst) ? worst : null,
+      );
       if (finding === null) continue;
       if (finding.ended === undefined) {
-        const own = yield* this.#afterBoot(workload, finding);
+        const own: Finding = yield* this.#afterBoot(workload, finding);
         worst = worst === null || worst.ended !== undefined ? own : chosenOf(worst, own);
         if (isFinal(worst)) break;
         // The later rules may be cut short.

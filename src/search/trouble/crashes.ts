@@ -17,7 +17,7 @@ const SETTLING_MS = 10 * SECOND_MS;
 /** The kubelet restarts a container within this time after its first crash. */
 const RESTARTING_MS = 30 * SECOND_MS;
 /** Crashes repeat if they fall within this time, which has room for three daily ones. */
-const REPEATS_MS = 80 * HOUR_MS;
+export const REPEATS_MS = 80 * HOUR_MS;
 /** A warning must end while the timeline still has its last crash, so that it can be listed as ended. */
 const WARNING_MS_MAX = HISTORY_MS - HOUR_MS;
 const FAILED_PROBES = 'stream:=event AND reason:=Unhealthy AND NOT message:Readiness';

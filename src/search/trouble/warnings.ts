@@ -165,6 +165,7 @@ async function* mayHold(
   workload: Workload,
   timeline: Timeline,
   period: Period,
+  query: string,
 ): Sliced<boolean> {
   let may = false;
   const adderOf: CountPlan['adderOf'] = (_, [reason]) => {
@@ -174,7 +175,7 @@ async function* mayHold(
     };
   };
   yield* scans.count(
-    { workload, query: WARNINGS, period },
+    { workload, query, period },
     { fields: ['reason'], bucketOf: (timeMs) => timeMs, adderOf },
   );
   return may;
@@ -223,9 +224,12 @@ async function* examine(
   workload: Workload,
   timeline: Timeline,
   { first, last }: Episode,
+  firm: Finding | null,
 ): Sliced<Finding | null> {
   const period = timeline.periodOf(first, last);
-  if (!(yield* mayHold(scans, workload, timeline, period))) return null;
+  // Only a crash loop is more urgent than a warning.
+  const relevant = firm?.urgency === 'warning' ? `${WARNINGS} AND reason:=BackOff` : WARNINGS;
+  if (!(yield* mayHold(scans, workload, timeline, period, relevant))) return null;
   const warnings = yield* scans.newest(WARNINGS_READ, { workload, query: WARNINGS, period });
   const oldest = warnings.at(-1);
   if (oldest === undefined) return null;
@@ -261,5 +265,5 @@ export const warnings: Rule = (workload, timeline) => {
   const episode = recurrenceIn(workload.series.warnings, timeline);
   if (episode === null) return null;
   const isRecent = timeline.ageMsOf(timeline.endMsOf(episode.last)) <= REPEATED_MS.any;
-  return isRecent ? { examine: (scans) => examine(scans, workload, timeline, episode) } : null;
+  return isRecent ? { examine: (scans, firm) => examine(scans, workload, timeline, episode, firm) } : null;
 };
