@@ -76,7 +76,8 @@ export class Selection {
     const audit = 'event:="audit" AND action:* AND outcome:*';
     const output = termOf('logger', JOURNAL_LOGGER);
     const [namespace] = this.#loggers;
-    if (namespace === undefined) return [`NOT (${audit})`, `NOT (${output})`];
+    // Without a second condition, the loggers would check in each run whether `logger` is a misspelling.
+    if (namespace === undefined) return [`NOT (${audit})`, `NOT (${output} AND level:info)`];
     const place = termOf('namespace', namespace);
     return [
       `NOT (${audit} AND NOT namespace:*)`,

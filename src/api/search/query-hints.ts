@@ -74,6 +74,7 @@ export async function hintsOf(
         output: {
           kind: 'hints',
           isEmpty,
+          hasDoubts,
           ...doubts,
           lacksTopics: topics.length < timed.length || scope.gap !== null,
           sinceMs: parsed.sinceMs,

@@ -48,7 +48,7 @@ async function* explainEmpty(diagnosis: Diagnosis, fields: FieldCheck, period: P
 
 async function* diagnose(
   diagnosis: Diagnosis,
-  { isEmpty, unseen = [], share, lacksTopics: _, ...period }: OutputOf<'hints'>,
+  { isEmpty, hasDoubts = true, unseen = [], share, lacksTopics: _, ...period }: OutputOf<'hints'>,
 ): Steps<void> {
   const fields = new FieldCheck(diagnosis);
   yield* explainFatal(diagnosis, period);
@@ -63,8 +63,8 @@ async function* diagnose(
   for (const field of unseen) yield* fields.checkCounted(field);
   for (const mention of ofShare.slice(0, FIELDS_MAX))
     yield* fields.checkMention(mention, share?.query ?? '', share?.isUnseen);
-  for (const mention of own.filter(({ term }) => !fields.checked.has(term.field)).slice(0, FIELDS_MAX))
-    yield* fields.checkMention(mention, diagnosis.text);
+  const open = own.filter((one) => !fields.checked.has(one.term.field) && (hasDoubts || !one.isInExclusion));
+  for (const mention of open.slice(0, FIELDS_MAX)) yield* fields.checkMention(mention, diagnosis.text);
   if (diagnosis.hints.some(({ code }) => code === 'incomparable-unit')) return;
   const inMatches = ofShare.map((one) => ({ ...one, conditions: [...one.conditions, syntax] }));
   const ranges = [...own, ...inMatches].filter(({ term }) => term.kind === 'range' && hasMetOtherUnit(term));

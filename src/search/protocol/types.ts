@@ -123,6 +123,8 @@ export type Output =
   | ({
       readonly kind: 'hints';
       readonly isEmpty: boolean;
+      /** See `Slice`. If false, the search has cleared the fields of the exclusions. */
+      readonly hasDoubts?: boolean;
       /** The fields that were to be counted or measured, and of which the result has no value. */
       readonly unseen?: readonly string[];
       /** The second query of statistics. It `isUnseen` if no group has a share. */

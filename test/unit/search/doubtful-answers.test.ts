@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { after, before, describe, it } from 'node:test';
+import { Selection } from '../../../src/alerts/selection.ts';
 import { hintsOf } from '../../../src/api/search/query-hints.ts';
 import { PARSER_REVISION, stampOf } from '../../../src/search/blocks/revision.ts';
 import { ALWAYS, loggerOf, NEVER, rows } from '../../support/search-engine.ts';
@@ -113,6 +114,13 @@ for (const isIndexed of [false, true])
         ['', stats({ by: ['status', 'cluster'], distinct: 'trace_id', share: 'level:error' })],
       ])
         assert.equal((await ask(logger, query, output)).searches, 0, query);
+    });
+
+    it("the alert sender's exclusions need no further search", async () => {
+      for (const loggers of [undefined, 'dlog/dlog']) {
+        const { searchTerms } = new Selection({ query: '', topics: ['pods*'], loggers });
+        assert.equal((await ask(logger, ['done', ...searchTerms].join(' AND '), COUNTS)).searches, 0);
+      }
     });
 
     it('a group has a share only if one of its lines has the field', async () => {
