@@ -71,6 +71,23 @@ function longestPauseMsOf(gapsMs: readonly number[]): number {
   return Math.min(STEADY.pauseMsMax, Math.max(STEADY.pauseMsMin, STEADY.gaps * usualMs));
 }
 
+/**
+ * The last bucket of each of the latest bursts up to the filled bucket at `at`, or null unless enough short ones follow each other.
+ * A program that retries every few minutes may need several buckets for each attempt.
+ */
+function burstsIn(filled: readonly number[], at: number, timeline: Timeline): number[] | null {
+  const bursts = [filled[at] as number];
+  for (let older = at + 1; older < filled.length; older += 1) {
+    const bucket = filled[older] as number;
+    const pauseMs = timeline.pauseMsBetween(bucket, filled[older - 1] as number);
+    if (pauseMs > STEADY.pauseMsMax) return null;
+    if (pauseMs >= STEADY.pauseMsMin) bursts.push(bucket);
+    else if (timeline.pauseMsBetween(bucket, bursts.at(-1) as number) >= MINUTE_MS) return null;
+    if (bursts.length === STEADY.bucketsMin) return bursts;
+  }
+  return null;
+}
+
 /** Of the stretches that end with the bucket `last`, the one whose bad lines exceed `share` the most. Gives its buckets with bad lines. */
 function stretchTo(last: number, { bad, all, timeline }: Counts, share: number, pauseMs: number): number[] {
   const buckets: number[] = [];
@@ -118,12 +135,10 @@ class Floods {
 
   /** The stretch that ends with the filled bucket at this position, and the longest pause that it may have. */
   #stretchAt(at: number, share: number): { buckets: number[]; pauseMs: number } {
-    const filled = this.#filled.slice(at, at + STEADY.linesMin);
+    const { timeline } = this.#counts;
+    const filled = burstsIn(this.#filled, at, timeline) ?? this.#filled.slice(at, at + STEADY.linesMin);
     // A failure that came back had not ended, so an earlier pause may be longer.
-    const pauseMs = Math.min(
-      2 * longestPauseMsOf(gapsMsOf(filled, this.#counts.timeline)),
-      STEADY.pauseMsMax,
-    );
+    const pauseMs = Math.min(2 * longestPauseMsOf(gapsMsOf(filled, timeline)), STEADY.pauseMsMax);
     return { buckets: stretchTo(filled[0] as number, this.#counts, share, pauseMs), pauseMs };
   }
 

@@ -57,6 +57,17 @@ it('keeps a short failure in a long period, while its lines pass into the widest
   assert.deepEqual(Object.values(found), ['e', 'e', 'e']);
 });
 
+it('lists short bursts that repeat every few minutes as one failure, but not rarer ones', async () => {
+  const retrying = (name: string, cycle: number, length: number) => {
+    const story = new PodStory(name, END_MS).every(30, 3 * HOUR, 0, 'INFO served');
+    for (let age = 2 * HOUR; age > 0; age -= cycle)
+      story.every(4, age, age - length, 'ERROR dial db:5432: connection refused');
+    return story;
+  };
+  const stories = [retrying('short', 300, 14), retrying('longer', 300, 35), retrying('rare', 900, 14)];
+  assert.deepEqual(await storiesIn(stories, 20 * MINUTE, 0, 130), { short: 'o', longer: 'o' });
+});
+
 it('lists a silence from its tenth minute on, and never a namespace that fell silent as a whole', async () => {
   const random = new Random(SEED);
   const silent = (name: string, namespace: string, endMs: number, minutes: number) =>
