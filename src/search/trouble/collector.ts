@@ -229,6 +229,7 @@ export class TroubleSearch implements Collector {
       const finding: Finding | null = yield* suspicion.examine(
         this.#scans,
         worst && isFirm(worst) ? worst : null,
+        worst !== null,
       );
       if (finding === null) continue;
       if (finding.ended === undefined) {

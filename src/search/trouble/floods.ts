@@ -94,13 +94,19 @@ async function* candidatesIn(
 }
 
 /** The times whose newest lines show which failures to count: those of the floods of all failures together, the ongoing ones first. */
-function samplesIn(counts: Counts): Period[] {
+function samplesIn(counts: Counts): { period: Period; mayGoOn: boolean }[] {
   const floods = [NOISE.outage, NOISE.trace, NOISE.other]
     .flatMap((noise) => floodsIn(counts, noise))
     .sort((one, other) => Number(other.isOngoing) - Number(one.isOngoing));
   const byEnd = new Map(floods.map(({ first, last }) => [last, counts.timeline.periodOf(first, last)]));
-  return [...byEnd.values()].slice(0, SAMPLES_MAX);
+  return Array.from(byEnd, ([last, period]) => ({
+    period,
+    mayGoOn: floods.some((one) => one.last === last && one.isOngoing),
+  })).slice(0, SAMPLES_MAX);
 }
+
+/** Such a suspect waits for the others, so that floods that are over do not take the time of problems that go on. */
+const seemsOver = (census: Counts): boolean => !floodsIn(census, NOISE.outage)[0]?.isOngoing;
 
 /** `census` has the lines that `filter` finds, from the bucket `from` on. */
 async function* examine(
@@ -109,6 +115,7 @@ async function* examine(
   census: Counts,
   filter: LineFilter,
   from: number,
+  hasRow: boolean,
 ): Sliced<Finding | null> {
   const areErrors = filter === ERRORS;
   const { fine: timeline, fineFrom } = census.timeline;
@@ -141,8 +148,9 @@ async function* examine(
   const samples = samplesIn(counts);
   // A slow flood of complaints has too few lines in the time that was counted.
   const isSlow = !areErrors && sumOf(counts.bad) >= NOISE.other * sumOf(all, recentFrom);
-  if (isSlow && samples.length === 0) samples.push(recent);
-  for (const period of isEven ? samples.slice(0, 1) : samples)
+  if (isSlow && samples.length === 0) samples.push({ period: recent, mayGoOn: true });
+  for (const { period, mayGoOn } of isEven ? samples.slice(0, 1) : samples) {
+    if (!mayGoOn && !isSlow && (hasRow || ended !== null)) break;
     for (const { lines, noise, filter: own } of usual ??
       (yield* candidatesIn(scans, workload, filter, period))) {
       const key = `${noise} ${own.words}`;
@@ -168,6 +176,7 @@ async function* examine(
       if (flood.isOngoing) return finding;
       ended = finding;
     }
+  }
   return ended;
 }
 
@@ -179,7 +188,8 @@ export const errors: Rule = (workload, timeline) => {
   const [high] = floodsIn(counts, NOISE.other, ({ perMinute }) => perMinute >= PER_MINUTE_MIN);
   return {
     ...(high && { draft: linesDraftOf(ERRORS, high, timeline) }),
-    examine: (scans) => examine(scans, workload, counts, ERRORS, 0),
+    isUnlikely: seemsOver(counts),
+    examine: (scans, _, hasRow) => examine(scans, workload, counts, ERRORS, 0, hasRow),
   };
 };
 
@@ -189,5 +199,8 @@ export const complaints: Rule = (workload, timeline) => {
   const counts = { bad, all, timeline };
   const from = complaintsFromOf(timeline);
   if (!mayFlood(counts, NOISE.outage, from)) return null;
-  return { examine: (scans) => examine(scans, workload, counts, COMPLAINTS, from) };
+  return {
+    isUnlikely: seemsOver(counts),
+    examine: (scans, _, hasRow) => examine(scans, workload, counts, COMPLAINTS, from, hasRow),
+  };
 };

@@ -29,8 +29,11 @@ export interface Suspicion {
   readonly draft?: Finding;
   /** Many healthy workloads raise it too, so it does not move this one ahead of other suspects. */
   readonly isUnlikely?: boolean;
-  /** Null if nothing is wrong after all. `firm` is an earlier rule's finding, which only a more urgent one changes. Throws CutShort. */
-  examine(scans: Scans, firm: Finding | null): Sliced<Finding | null>;
+  /**
+   * Null if nothing is wrong after all. `firm` is an earlier rule's finding, which only a more urgent one changes. If the workload
+   * `hasRow`, a finding that has ended changes nothing. Throws CutShort.
+   */
+  examine(scans: Scans, firm: Finding | null, hasRow: boolean): Sliced<Finding | null>;
 }
 
 export type Rule = (workload: Workload, timeline: Timeline) => Suspicion | null;

@@ -40,3 +40,30 @@ test('a workload that is down with a stuck pod has each of its lines read once',
   // The state of the pod, its newest warning, and the state of the workload.
   assert.equal(reads, 3);
 });
+
+const flooded = (name: string, from: number, to: number) =>
+  app(name).every(20, HOUR, 0, 'INFO served').every(5, from, to, 'ERROR dial db:5432: connection refused');
+
+test('floods that are over are examined after a silence, and not read if the workload has a row', async (t) => {
+  const silent = app('silent').every(20, HOUR, 900, 'INFO served');
+  using logger = loggerWith([
+    flooded('over', 1800, 1500),
+    flooded('crashed', 1800, 1500).exits(60, 1),
+    silent,
+  ]);
+  const { mock } = t.mock.method(Scans.prototype, 'newest');
+  const { trouble } = await troubleOf(logger);
+  assert.deepEqual(trouble.map(({ workload, kind }) => `${workload} ${kind}`).sort(), [
+    'crashed crash',
+    'over errors',
+    'silent silence',
+  ]);
+  const reads = mock.calls.map(({ arguments: [, wanted] }) => wanted);
+  assert.deepEqual([...new Set(reads.map(({ workload }) => workload.name))], ['crashed', 'silent', 'over']);
+  const ofErrors = reads.filter(({ query }) => query === 'NOT stream:=event AND level:>=error');
+  assert.deepEqual([...new Set(ofErrors.map(({ workload }) => workload.name))], ['over']);
+});
+
+test('a flood that goes on still replaces the row of a single crash', async () => {
+  assert.equal((await rowOf(flooded('app', 600, 0).exits(1800, 1))).kind, 'errors');
+});
