@@ -2,6 +2,7 @@
 // reads all records. Each record that is read is tested again.
 
 import { type Block, OpenBlock } from '../blocks/block.ts';
+import { openBlocks } from '../blocks/open-blocks.ts';
 import type { SearchedIndex } from '../blocks/searched-index.ts';
 import { DamagedBlock } from '../blocks/sections.ts';
 import type { Span } from '../blocks/spans.ts';
@@ -30,6 +31,8 @@ export interface WalkParts extends Searched {
   readonly expectedRecords?: number;
   /** Set while the index is behind: the `performance.now()` at which `SearchRequest.indexWaitMs` ends. */
   readonly hurryAtMs?: number;
+  /** Set if further scans of the same blocks follow. It stands for that series of scans. */
+  readonly keepsBlocksFor?: object | undefined;
 }
 
 /** Lines are tested as bytes, and `mask` gets their verdicts. The walk itself stays where it is until none is `untested`. */
@@ -194,10 +197,11 @@ export class Walk {
 
   /** If the block is incomplete, damaged or replaced, it returns the state that makes up for that. */
   #withBlock<Result>(head: Block, work: (block: OpenBlock) => Result): Result | Fetching | Reading {
-    const { index } = this.#parts;
+    const { index, keepsBlocksFor } = this.#parts;
     if (!index.isReadable(head)) return readingAll(head);
-    using block = new OpenBlock(head);
     try {
+      if (keepsBlocksFor !== undefined) return openBlocks.use(head, keepsBlocksFor, work);
+      using block = new OpenBlock(head);
       return work(block);
     } catch (error) {
       if (!(error instanceof DamagedBlock)) throw error;

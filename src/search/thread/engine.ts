@@ -18,6 +18,7 @@ import { Archive } from '../blocks/archive.ts';
 import { trimBlockCaches } from '../blocks/block-cache.ts';
 import { Indexes, type IndexOptions, nameOf } from '../blocks/indexes.ts';
 import { SIZES } from '../blocks/layout.ts';
+import { openBlocks } from '../blocks/open-blocks.ts';
 import type { PartitionIndex } from '../blocks/partition-index.ts';
 import { SearchedIndex } from '../blocks/searched-index.ts';
 import { type QueryWithGroups, queryWithGroupsOf } from '../filter/named-groups.ts';
@@ -321,6 +322,7 @@ export class Engine implements EngineCalls {
   async close(id: number): Promise<void> {
     const search = this.#searches.get(id);
     if (search !== undefined) this.#scheduler.close(search.job);
+    if (search?.output.kind === 'trouble') openBlocks.clear();
     this.#searches.delete(id);
   }
 

@@ -109,6 +109,7 @@ export class Scans {
       query,
       request,
       seesPodStates: true,
+      keepsBlocksFor: workload,
     }));
   }
 

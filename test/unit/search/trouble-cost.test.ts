@@ -1,6 +1,7 @@
 // The list reads no Events that cannot change a row.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { OpenBlocks, openBlocks } from '../../../src/search/blocks/open-blocks.ts';
 import { Scans } from '../../../src/search/trouble/scans.ts';
 import { app, HOUR, loggerWith, rowOf, troubleOf, warning } from '../../support/trouble.ts';
 
@@ -66,4 +67,49 @@ test('floods that are over are examined after a silence, and not read if the wor
 
 test('a flood that goes on still replaces the row of a single crash', async () => {
   assert.equal((await rowOf(flooded('app', 600, 0).exits(1800, 1))).kind, 'errors');
+});
+
+test('the scans of a workload decode each block once, and nothing stays in memory after the list', async (t) => {
+  using logger = loggerWith([flooded('over', 1800, 1500)]);
+  await logger.index();
+  const { use } = OpenBlocks.prototype;
+  const blocks = [];
+  t.mock.method(openBlocks, 'use', (head, user, work) =>
+    use.call(openBlocks, head, user, (block) => {
+      blocks.push(block);
+      return work(block);
+    }),
+  );
+  assert.equal((await troubleOf(logger)).trouble[0].kind, 'errors');
+  const heads = new Set(blocks.map(({ head }) => head));
+  assert.ok(blocks.length > heads.size);
+  assert.equal(new Set(blocks).size, heads.size);
+  assert.equal(openBlocks.sizeBytes, 0);
+});
+
+test('kept blocks stay within their limit, and give way only to another user', () => {
+  const [one, two, three] = [1, 2, 3].map(() => ({ rows: 100, contentsPlainBytes: 0 }));
+  const kept = new OpenBlocks(2500);
+  const [user, other] = [{}, {}];
+  const open = (head, by = user) => kept.use(head, by, (block) => block);
+  const first = [one, two, three].map((head) => open(head));
+  assert.deepEqual(
+    [one, two, three].map((head, at) => open(head) === first[at]),
+    [true, true, false],
+  );
+  assert.equal(open(three, other), open(three, other));
+  assert.equal(kept.sizeBytes, 2000);
+  assert.equal(open(two), first[1]);
+  assert.notEqual(open(one), first[0]);
+});
+
+test('a block that has failed, or that is fetched in parts, is opened anew', () => {
+  const head = { rows: 100, contentsPlainBytes: 0 };
+  const kept = new OpenBlocks(2500);
+  const open = (one) => kept.use(one, kept, (block) => block);
+  const first = open(head);
+  assert.throws(() => kept.use(head, kept, () => assert.fail('damaged')), /damaged/);
+  assert.notEqual(open(head), first);
+  const archived = { ...head, key: 'block' };
+  assert.notEqual(open(archived), open(archived));
 });
