@@ -151,8 +151,7 @@ describe('alerts on a broken workload', { skip: HOST === '' && 'pods cannot reac
     const folder = cleanup.use(await mkdtempDisposable(join(tmpdir(), 'distributed-logger-alerts-')));
     const owner = { after: (end) => cleanup.defer(end) };
     outside = await startAlertmanager(owner, folder.path, { host: HOST, route: { group_interval: '10s' } });
-    const searches = [{ name: 'Declined', query: 'workload:=pay "card declined"' }];
-    stack = await installForPods('values-pods.yaml', { alerts: { searches } }, cleanup);
+    stack = await installForPods('values-pods.yaml', {}, cleanup);
     shop = cleanup.use(await Namespace.create('shop'));
     await shop.apply(deployment('pricing', SERVES));
     await shop.apply(deployment('web', SERVES, 3));
@@ -181,7 +180,11 @@ describe('alerts on a broken workload', { skip: HOST === '' && 'pods cannot reac
     await measure('without the sender', false);
     // Its alert lasts for the lookback, so it comes first.
     await shop.apply(job('pay', 'console.log("card declined")'));
-    await runBlock(stack.namespace, upgrade.replace(':9093}', `:9093,http://${outside.address}}`));
+    const searches = JSON.stringify([{ name: 'Declined', query: 'workload:=pay "card declined"' }]);
+    const extended = upgrade
+      .replace(':9093}', `:9093,http://${outside.address}}`)
+      .replace('--set ', `--set-json 'alerts.searches=${searches}' --set `);
+    await runBlock(stack.namespace, extended);
     await senderWorks();
 
     await using leader = await reachLeader(stack.namespace);
