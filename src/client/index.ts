@@ -7,6 +7,8 @@ export type {
   ErasureState,
   GroupInfo,
   LeaderAddress,
+  LineErasure,
+  LineErasurePlan,
   MemberStatus,
   Membership,
   Status,

@@ -15,6 +15,8 @@ import {
   type ErasurePlan,
   type ErasureScope,
   type ErasureState,
+  type LineErasure,
+  type LineErasurePlan,
 } from '../contract/index.ts';
 import type {
   SearchChanges,
@@ -61,6 +63,7 @@ const MAX_READ_BYTES = 8 * 1024 * 1024;
 const TOPICS_MAX_BYTES = 32 * 1024 * 1024;
 /** The leader waits up to 3 s for a member that does not answer, and 10 s for the bucket. */
 const ERASURE_WAIT_MS = 15_000;
+const ERASURE_SHAPE = { below: Array.isArray, pending: Array.isArray, remaining: Array.isArray };
 
 function erasureQuery(topic: string, { partition, through, from, deleted, lost }: ErasureScope): string {
   const query = new URLSearchParams({ topic });
@@ -517,9 +520,11 @@ export class LogClient implements AsyncDisposable {
     ...scope
   }: CallOptions & ErasureScope & { begin?: string | undefined } = {}): Promise<ErasureState> {
     const path = `/api/v1/erasure${begin ? erasureQuery(begin, scope) : ''}`;
-    const shape = { below: Array.isArray, pending: Array.isArray, remaining: Array.isArray };
     const method: Call<unknown>['method'] = begin ? 'POST' : 'GET';
-    const call = { ...jsonCall<ErasureState>(path, this.#timeoutMs + ERASURE_WAIT_MS, shape), method };
+    const call = {
+      ...jsonCall<ErasureState>(path, this.#timeoutMs + ERASURE_WAIT_MS, ERASURE_SHAPE),
+      method,
+    };
     return (await this.connection.exchange(call, { signal, leaderOnly: true, repeatable: true })).value;
   }
 
@@ -531,6 +536,28 @@ export class LogClient implements AsyncDisposable {
     const path = `/api/v1/erasure/plan${erasureQuery(topic, scope)}`;
     const shape = { partitions: Array.isArray, backups: Array.isArray, remaining: Array.isArray };
     const call = jsonCall<ErasurePlan>(path, this.#timeoutMs + ERASURE_WAIT_MS, shape);
+    return (await this.connection.exchange(call, { signal, leaderOnly: true, repeatable: true })).value;
+  }
+
+  /** Requests that these lines be overwritten in every copy. `erasure` tells how far that is. */
+  eraseLines(request: LineErasure, options: CallOptions = {}): Promise<ErasureState> {
+    return this.#postLines<ErasureState>('', request, ERASURE_SHAPE, options);
+  }
+
+  /** What `eraseLines` would delete besides the lines. */
+  lineErasurePlan(request: LineErasure, options: CallOptions = {}): Promise<LineErasurePlan> {
+    const shape = { backups: Array.isArray, remaining: Array.isArray };
+    return this.#postLines<LineErasurePlan>('/plan', request, shape, options);
+  }
+
+  async #postLines<T>(
+    path: string,
+    request: LineErasure,
+    shape: Parameters<typeof jsonCall<T>>[2],
+    { signal }: CallOptions,
+  ): Promise<T> {
+    const get = jsonCall<T>(`/api/v1/erasure/lines${path}`, this.#timeoutMs + ERASURE_WAIT_MS, shape);
+    const call = { ...get, method: 'POST', ...jsonBody(request) } as const;
     return (await this.connection.exchange(call, { signal, leaderOnly: true, repeatable: true })).value;
   }
 

@@ -54,3 +54,40 @@ export const ERASURE_PLAN = object({
   remaining: { type: 'array', items: text, description: 'The copies that cannot be reached now' },
 });
 export interface ErasurePlan extends ValueOf<typeof ERASURE_PLAN> {}
+
+/** What an erased line says. */
+export const ERASED_TEXT = '[erased]';
+/** For one request. Every snapshot of the log lists the offsets. */
+export const LINE_ERASURE_LIMITS = { lines: 200_000, topics: 200, partitions: 1000 } as const;
+
+const LINES = object({
+  topic: text,
+  topicId: { ...text, description: 'The `id` that the topic had when the lines were found' },
+  partition: count,
+  offsets: { type: 'array', items: count },
+});
+export interface PartitionLines extends ValueOf<typeof LINES> {}
+
+export const LINE_ERASURE = object(
+  {
+    lines: {
+      type: 'array',
+      items: LINES,
+      description: 'If it is empty, the request only repeats an erasure of lines that has failed',
+    },
+    lost: { type: 'array', items: text, description: 'Folders of lost logs that this one was restored from' },
+  },
+  ['lost'],
+);
+export interface LineErasure extends ValueOf<typeof LINE_ERASURE> {}
+
+export const LINE_ERASURE_PLAN = object({
+  isRepeat: { ...flag, description: 'A request would begin no new erasure' },
+  forgottenLines: {
+    ...count,
+    description: 'Lines of finished erasures that later exports will no longer remove from tables',
+  },
+  backups: ERASURE_PLAN.properties.backups,
+  remaining: ERASURE_PLAN.properties.remaining,
+});
+export interface LineErasurePlan extends ValueOf<typeof LINE_ERASURE_PLAN> {}

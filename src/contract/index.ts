@@ -20,7 +20,7 @@ import {
   TRANSFER_BEGUN,
   WANTED_MEMBERS,
 } from './cluster.ts';
-import { ERASURE_PLAN } from './erasure.ts';
+import { ERASURE_PLAN, LINE_ERASURE, LINE_ERASURE_PLAN } from './erasure.ts';
 import { count, flag, INT64, object, positive, text, textOrNull, type ValueOf } from './schema.ts';
 
 export * from './cluster.ts';
@@ -290,6 +290,8 @@ export const SCHEMAS = {
   BackupMade: BACKUP_MADE,
   ErasurePlan: ERASURE_PLAN,
   ErasureState: ERASURE,
+  LineErasure: LINE_ERASURE,
+  LineErasurePlan: LINE_ERASURE_PLAN,
   Alive: ALIVE,
   Probe: PROBE,
   Redirect: REDIRECT,

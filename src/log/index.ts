@@ -30,6 +30,7 @@ export {
 } from './format/commands.ts';
 export * from './format/erasure.ts';
 export { assertKnownAttributes, FORMAT, FORMAT_MAX, FORMAT_MIN } from './format/levels.ts';
+export { decodeOffsets, encodeOffsets } from './format/offset-list.ts';
 export { decodePack, encodePack } from './format/pack-batch.ts';
 export { BEGIN_PACKS } from './format/pack-commands.ts';
 export {

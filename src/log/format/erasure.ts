@@ -5,6 +5,7 @@ import { remembered } from '../../lib/bounded-cache.ts';
 import type { DeletedTopic, LogOffset, TopicOffset, TopicSet } from '../types.ts';
 import type { OffsetSpan } from './bucket-state.ts';
 import { type Command, DEFAULT_TOPIC } from './commands.ts';
+import { decodeOffsets } from './offset-list.ts';
 import type { TopicSettings } from './topic-settings.ts';
 
 export const ERASURE_SETTINGS = ['erasure.request', 'erasure.progress'];
@@ -27,6 +28,11 @@ export interface ErasedTopic {
   readonly compaction?: number;
   /** The topics with this name that a person deleted. They are erased whole. */
   readonly deleted?: readonly Omit<DeletedTopic, 'name'>[];
+  /**
+   * By partition id: the lines that are overwritten (offset-list.ts). They never raise a start. Once their erasure is done, a later one
+   * may empty the list, but the id stays, because it names the search index.
+   */
+  readonly lines?: Readonly<Record<string, string>>;
   /** The id of the erasure that covers this. */
   readonly request?: LogOffset;
   /** Set by a later request if that erasure left no copy in the bucket. */
@@ -46,6 +52,8 @@ export interface Erasure {
   readonly below?: LogOffset | undefined;
   /** Stored data: a leader of 0.6.0 set `below` without this. Later ones set both together. */
   readonly hasAppliedTombstones?: boolean | undefined;
+  /** Stored data: a leader of 0.11.0 ignores `lines`, and drops this with each step that it takes. */
+  readonly hasOverwrittenLines?: boolean | undefined;
   /** Set once the bucket is swept: the copies that may remain there. */
   readonly remaining?: readonly string[];
 }
@@ -90,6 +98,16 @@ export function erasedTombstones(
   const below = tombstones?.[id ?? ''];
   const isUnderWay = request === erasure?.id && !erasure.hasAppliedTombstones;
   return below === undefined || isUnderWay ? undefined : { request, below };
+}
+
+/** The lines of a partition, in ascending order. */
+export const linesOf = (topics: readonly ErasedTopic[], id: string | null): TopicOffset[] =>
+  decodeOffsets(topics.findLast(({ lines }) => lines?.[id ?? ''])?.lines?.[id ?? ''] ?? '');
+
+/** The last erasure that has overwritten lines of a partition. Undefined while that is under way, as for `erasedTombstones`. */
+export function linesErasedBy(erasure: Erasure | undefined, id: string | null): LogOffset | undefined {
+  const { request } = erasure?.topics.findLast(({ lines }) => lines?.[id ?? ''] !== undefined) ?? {};
+  return request === erasure?.id && !erasure?.hasOverwrittenLines ? undefined : request;
 }
 
 export const noteErasure = (part: 'request' | 'progress', value: Partial<Erasure>): Command => ({
