@@ -148,7 +148,9 @@ export class Reclaimer {
     const segments = log.layout.segments.filter(({ end }) => end > floor);
     // An erasure needs the segments below this offset to go, whatever that costs.
     const erasedBelow = erasureIn(log.tables.committed)?.below ?? 0;
-    const dueBelow = Math.max(due.bySizeBelow, due.byAgeBelow, erasedBelow);
+    // It lies inside a segment if other appends were waiting ahead of the erasure's `newSegment`, as during a transfer that fails.
+    const erasedEnd = segments.findLast(({ base }) => base < erasedBelow)?.end ?? 0;
+    const dueBelow = Math.max(due.bySizeBelow, due.byAgeBelow, erasedEnd);
     if (log.tables.committed.bucket !== null) return await this.#dropSaved(segments, dueBelow);
     const wanted = await wantedIn(this.#parts, segments, this.#packer.packBytes);
     this.#packer.expect([...wanted.values()].reduce((sum, { wantedBytes }) => sum + wantedBytes, 0));

@@ -43,7 +43,7 @@ const FAULTS: Faults = {
   ],
   'an erasure leaves saved segments': [
     'src/cleaner/reclaim.ts',
-    'due.byAgeBelow, erasedBelow',
+    'due.byAgeBelow, erasedEnd',
     'due.byAgeBelow',
     bucket,
   ],

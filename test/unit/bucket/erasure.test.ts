@@ -139,3 +139,17 @@ test('a store that confirms deletions but keeps the objects is named', async (t)
   t.mock.method(log.memory.objects, 'delete', () => true);
   assert.deepEqual(await log.erase(), [`${URL} still lists objects after their deletion`]);
 });
+
+test('the old segments go although another append comes between the first step and its new segment', async () => {
+  const log = await erasedLog();
+  for (const value of ['hunter2', 'living']) log.append(value);
+  await log.trim(1);
+  const { command } = log.appends;
+  log.appends.command = (...commands) => {
+    if (commands[0].newSegment) log.append('waiting');
+    return command(...commands);
+  };
+  await log.erase();
+  assert.ok(!(await holds(await readAll(log.log), 'hunter2')));
+  assert.deepEqual(await log.living(), ['living', 'waiting']);
+});
