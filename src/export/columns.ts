@@ -94,7 +94,7 @@ const REPEATED: ReadonlySet<string> = new Set(['attributes.log.iostream', 'obser
 type Labelled = Pick<Entry, 'names' | 'values' | 'source' | 'lineFrom' | 'lineTo'>;
 
 /** A line cannot set labels. They are JSON: a dictionary stores that once for a pod, while a map would cost time and space in each row. */
-function labelsOf({ names, values, source, lineFrom, lineTo }: Labelled): string | null {
+export function labelsOf({ names, values, source, lineFrom, lineTo }: Labelled): string | null {
   const labels = names.flatMap((name, at) =>
     (at < lineFrom || at >= lineTo) && LABEL.test(name) ? [[name.replace(LABEL, ''), values[at]]] : [],
   );

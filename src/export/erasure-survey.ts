@@ -23,13 +23,19 @@ export interface TableSurvey {
   readonly remaining: readonly string[];
 }
 
-/** `source` is the URL of a backup. `erased` is a planned erasure, or the name of a topic whose erasure the backup has. */
+/**
+ * `source` is the URL of a backup. `erased` is a planned erasure, or the name of a topic whose erasure the backup has. With
+ * null, only the table as a whole is checked.
+ */
 export async function surveyTable(
   { stores, source, place }: { readonly stores: Stores; readonly source: string; readonly place: Place },
-  erased: ErasedTopic | string,
+  erased: ErasedTopic | string | null,
 ): Promise<TableSurvey> {
   const log = await SavedLog.open(stores, await findBackup(stores, source));
-  const topics = typeof erased === 'string' ? log.erased.filter(({ name }) => name === erased) : [erased];
+  const topics =
+    erased === null || typeof erased === 'string'
+      ? log.erased.filter(({ name }) => name === erased)
+      : [erased];
   const { owned, successor } = await ownershipOf(place, log.folder);
   const found = { whole: [] as string[], partly: [] as string[], keyed: [] as string[] };
   const folders = new Set<string>();

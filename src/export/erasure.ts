@@ -12,6 +12,7 @@ import {
 } from '../batch/index.ts';
 import { partitionIn, type SavedPartition } from '../bucket/index.ts';
 import { KeyMap } from '../cleaner/index.ts';
+import { binarySearch } from '../lib/binary-search.ts';
 import { overlaps, without } from '../lib/spans.ts';
 import type { OffsetSpan as Span } from '../log/index.ts';
 import { keyOf, owns, type TableFile, type Worker } from './files.ts';
@@ -19,7 +20,10 @@ import type { Place } from './folder.ts';
 import type { SavedLog } from './saved-log.ts';
 import { StoredFile } from './stored-file.ts';
 
-/** Has an empty file for each partition and worker, with the last erasure whose tombstones were applied. */
+/**
+ * For each partition and worker, it has an empty file with the last erasure whose tombstones were applied, and a list of the files from
+ * which erased lines were removed.
+ */
 const PROGRESS = '_erased/';
 /** Of each of two maps, which take 13 MiB then. A partition with more keys takes several rounds. */
 const KEYS_MAX = 500_000;
@@ -28,7 +32,7 @@ export interface EraseParts {
   readonly log: SavedLog;
   readonly place: Place;
   readonly worker: Worker;
-  /** Reads the files of compacted partitions even if an earlier run has cleaned them. */
+  /** Reads the files that may have deleted keys or erased lines even if an earlier run has cleaned them. */
   readonly looksAgain?: boolean | undefined;
   readonly keysMax?: number;
   /** False if the file needs a takeover first. */
@@ -83,6 +87,46 @@ export async function eraseKeys(parts: EraseParts, id: string, all: readonly Tab
     else for (const file of own) await eraseRows(parts, file, isDeleted);
   }
   await place.put(mark, Buffer.alloc(0));
+}
+
+/** Those of some ascending offsets that are in a span. */
+export function offsetsIn(offsets: readonly number[], { from, to }: Span): readonly number[] {
+  const placeOf = (offset: number): number =>
+    binarySearch(offsets.length, (at) => (offsets[at] as number) >= offset);
+  return offsets.slice(placeOf(from), placeOf(to));
+}
+
+/**
+ * Removes the rows of erased lines. `all` are the files of one partition. The mark names each clean file, because a run with an earlier
+ * backup may add a file with the text afterwards.
+ */
+export async function eraseLines(
+  parts: EraseParts,
+  id: string,
+  all: readonly TableFile[],
+  noteDamage: (error: unknown) => void,
+): Promise<void> {
+  const { log, place, worker } = parts;
+  const lines = log.erasedLines(id);
+  const files = all.filter((file) => !file.isMarker && offsetsIn(lines, file).length > 0);
+  const own = files.filter((file) => parts.mayErase(file) && owns(worker, id, file.from));
+  if (own.length === 0) return;
+  const mark = `${PROGRESS}${log.folder}.${id}.${worker.index}-of-${worker.count}.lines`;
+  const before = String((await place.get(mark)) ?? '');
+  const known = new Set(parts.looksAgain ? [] : before.split('\n'));
+  const clean: string[] = [];
+  for (const file of own) {
+    const name = `${log.linesErasedBy(id)} ${keyOf(file)}`;
+    const erased = new Set(offsetsIn(lines, file));
+    try {
+      if (!known.has(name)) await eraseRows(parts, file, ({ offset }) => erased.has(offset));
+      clean.push(name);
+    } catch (error) {
+      noteDamage(error);
+    }
+  }
+  const after = clean.sort().join('\n');
+  if (after !== before) await place.put(mark, Buffer.from(after));
 }
 
 type Row = Pick<KeyedRecord, 'offset' | 'key' | 'isTombstone'>;

@@ -5,7 +5,7 @@ import { LoggerError } from '../errors.ts';
 import { without } from '../lib/spans.ts';
 import type { OffsetSpan as Span } from '../log/index.ts';
 import { ParquetFile } from './columns.ts';
-import { type EraseParts, eraseKeys, eraseSpans } from './erasure.ts';
+import { type EraseParts, eraseKeys, eraseLines, eraseSpans, offsetsIn } from './erasure.ts';
 import { dateOf, duplicatesIn, fileAt, gapsIn, keyOf, owns, type TableFile, type Worker } from './files.ts';
 import type { Place } from './folder.ts';
 import { mergeDays } from './merge.ts';
@@ -24,6 +24,8 @@ export interface ExportOptions extends Pick<EraseParts, 'looksAgain' | 'keysMax'
   /** Names, and prefixes with a star. The files of other topics are left alone. */
   readonly topics: readonly string[];
   readonly retentionMs: number;
+  /** The run removes what was erased, and exports nothing. */
+  readonly onlyErases?: boolean;
   readonly worker: Worker;
   readonly now: () => number;
   readonly note: (text: string) => void;
@@ -51,7 +53,7 @@ export async function* exportTable(options: ExportOptions): AsyncGenerator<Expor
   }
 }
 
-const matches = (pattern: string, topic: string): boolean =>
+export const matches = (pattern: string, topic: string): boolean =>
   pattern.endsWith('*') ? topic.startsWith(pattern.slice(0, -1)) : topic === pattern;
 
 const nameOf = ({ topic, partition }: SavedPartition): string => `topic ${topic}, partition ${partition}`;
@@ -64,7 +66,7 @@ interface Gap extends Span {
 
 class Run {
   readonly #options: ExportOptions;
-  readonly #log: SavedLog;
+  #log: SavedLog;
   readonly #ownership: Ownership;
   /** Of the files that this log continues. */
   readonly #writers = new Set<string>();
@@ -81,9 +83,9 @@ class Run {
 
   async run(): Promise<Exported> {
     const { successor } = this.#ownership;
+    const { cluster, timeMs } = this.#log.backup;
     if (successor === undefined) await this.#export();
     else this.#problems.add(`${successor} has taken over the files of ${this.#log.folder}`);
-    const { cluster, timeMs } = this.#log.backup;
     return {
       release: cluster,
       ...this.#counts,
@@ -95,6 +97,7 @@ class Run {
 
   async #export(): Promise<void> {
     await this.#erase();
+    if (this.#options.onlyErases) return await this.#eraseLate();
     let gaps: Gap[] = [];
     for (let round = 1; ; round += 1) {
       gaps = await this.#plan();
@@ -107,14 +110,27 @@ class Run {
         throw new LoggerError('bucket-unavailable', 'another export keeps writing the same records');
     }
     await this.#merge().catch((error) => this.#noteDamage(error));
+    await this.#eraseLate().catch((error) => this.#noteDamage(error));
     // A loss is reported only once. It comes last, so that no other failure hides the report.
     for (const gap of gaps) if (gap.isLost) await this.#noteLoss(gap);
   }
 
+  /** If lines were erased during this run, it may have written their text over a file that another run had cleaned. */
+  async #eraseLate(): Promise<void> {
+    for (let files = 0; files < this.#counts.files; ) {
+      ({ files } = this.#counts);
+      const log = await this.#log.renewed();
+      if (log.lastLineErasure <= this.#log.lastLineErasure) return;
+      this.#log = log;
+      await this.#erase(true);
+    }
+  }
+
   /** Rewrites the files that have erased records beside others. `#clean` removes those that have no others. */
-  async #erase(): Promise<void> {
+  async #erase(looksAgain = this.#options.looksAgain): Promise<void> {
     const parts: EraseParts = {
       ...this.#options,
+      looksAgain,
       log: this.#log,
       mayErase: (file) => this.#mayErase(file),
       remove: (file) => this.#remove(file),
@@ -125,15 +141,19 @@ class Run {
     };
     for (const file of await this.#filesOfErased())
       await eraseSpans(parts, file).catch((error) => this.#noteDamage(error));
-    for (const [id, files] of Map.groupBy(await this.#filesOfErased(), ({ id }) => id))
+    for (const [id, files] of Map.groupBy(await this.#filesOfErased(), ({ id }) => id)) {
       await eraseKeys(parts, id, files).catch((error) => this.#noteDamage(error));
+      await eraseLines(parts, id, files, (error) => this.#noteDamage(error));
+    }
   }
 
   /** The files of the partitions that were ever erased. Those of the default topic may be in the folder of any former name. */
   async #filesOfErased(): Promise<TableFile[]> {
     const { erased, backup } = this.#log;
     if (erased.length === 0) return [];
-    const ids = new Set(erased.flatMap(({ starts, spans }) => Object.keys({ ...starts, ...spans })));
+    const ids = new Set(
+      erased.flatMap(({ starts, spans, lines }) => Object.keys({ ...starts, ...spans, ...lines })),
+    );
     const hasDefault = backup.partitions.some(({ id, isDefault }) => isDefault && ids.has(id));
     const found: TableFile[][] = [];
     for (const topic of await this.#topics()) {
@@ -320,7 +340,7 @@ class Run {
   /** Writes one file from the start of a span, and returns where it ends. */
   async #write(partition: SavedPartition, { from, to }: Span): Promise<{ end: number; records: number }> {
     const [log, { place }] = [this.#log, this.#options];
-    using rows = new Rows();
+    using rows = new Rows(offsetsIn(log.erasedLines(partition.id), { from, to }));
     const span = { from, to: await rows.read(log, partition, { from, to }) };
     if (rows.count === 0) await this.#mark(partition, span);
     else {

@@ -6,8 +6,16 @@
 //   - takeovers.ts: which log may remove which files;
 //   - rows.ts, columns.ts: the content of a file;
 //   - erasure.ts, stored-file.ts, erasure-survey.ts: removing erased rows, and looking for them;
+//   - line-survey.ts, row-entries.ts: applying a query to the rows, for an erasure of single lines;
 //   - folder.ts: a table on a disk.
 export { surveyTable, type TableSurvey } from './erasure-survey.ts';
 export { type Exported, exportTable } from './export.ts';
 export { folderAt } from './folder.ts';
+export {
+  copiesOfLines,
+  findLines,
+  foldersOfLines,
+  type LineSearch,
+  type LivingPartition,
+} from './line-survey.ts';
 export { hasTableFiles, planTakeovers, type Takeover, takeOver } from './takeovers.ts';

@@ -22,6 +22,12 @@ export class Rows implements Disposable {
   readonly #origins = new Set<Origin | null>();
   readonly #open: Records[] = [];
   readonly #byPod = new Map<string, { readonly batches: Records[]; readonly places: number[] }>();
+  readonly #erased: ReadonlySet<number>;
+
+  /** The records with the offsets `erased` get no row. */
+  constructor(erased: readonly number[] = []) {
+    this.#erased = new Set(erased);
+  }
 
   get date(): string {
     return dateOf(this.#day * UNITS_MS.d);
@@ -54,6 +60,7 @@ export class Rows implements Disposable {
       if (this.count === 0) this.#day = day;
       else if (day > this.#day || this.#sizeBytes + ORIGIN_BYTES * this.#origins.size >= FILE_BYTES)
         return records.offsetAt(place);
+      if (this.#erased.has(records.offsetAt(place))) continue;
       const origin = records.originAt(place);
       this.#origins.add(origin);
       // Without an origin the pod costs a second parsing, which batches of other records are spared.

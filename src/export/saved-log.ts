@@ -4,6 +4,7 @@ import {
   backupsIn,
   described,
   type Found,
+  findBackup,
   folderOf,
   heirsOf,
   newestBackups,
@@ -23,6 +24,8 @@ import {
   type Erasure,
   erasedTombstones,
   erasureIn,
+  linesErasedBy,
+  linesOf,
   type OffsetSpan,
   spansOf,
   type TopicSet,
@@ -78,6 +81,8 @@ export class SavedLog {
   readonly #topics: TopicSet;
   readonly #origins: readonly Backup[];
   readonly #reader: Reader;
+  /** Only of the partition that was asked for last. */
+  #lines: { readonly id: string; readonly offsets: readonly number[] } | undefined;
   #history: readonly string[] | undefined;
   readonly #outlines = new Map<string, Outline>();
 
@@ -112,7 +117,7 @@ export class SavedLog {
 
   readonly isAudit = (topic: string): boolean => this.#topics.named(topic)?.settings.isAudit === true;
 
-  readingOf({ topic }: SavedPartition): Reading {
+  readingOf({ topic }: Pick<SavedPartition, 'topic'>): Reading {
     const settings = this.#topics.named(topic)?.settings ?? this.#topics.settingsOf(DEFAULT_TOPIC);
     return readingOf(readingSettingsOf(settings.given));
   }
@@ -162,6 +167,29 @@ export class SavedLog {
 
   erasedTombstones(id: string): ReturnType<typeof erasedTombstones> {
     return erasedTombstones(this.#erasure, id);
+  }
+
+  /** The erased lines of a partition, in ascending order. There are none while the bucket may have their text. */
+  erasedLines(id: string): readonly number[] {
+    if (this.linesErasedBy(id) === undefined) return [];
+    if (this.#lines?.id !== id) this.#lines = { id, offsets: linesOf(this.erased, id) };
+    return this.#lines.offsets;
+  }
+
+  linesErasedBy(id: string): number | undefined {
+    return linesErasedBy(this.#erasure, id);
+  }
+
+  /** The last erasure that has overwritten any lines, or -1. */
+  get lastLineErasure(): number {
+    const ids = this.erased.flatMap(({ lines = {} }) => Object.keys(lines));
+    return ids.reduce((last, id) => Math.max(last, this.linesErasedBy(id) ?? -1), -1);
+  }
+
+  /** With the newest backup of this log. */
+  async renewed(): Promise<SavedLog> {
+    const found = await findBackup(this.#stores, `${this.#url}/${this.folder}`);
+    return found.backup.key === this.backup.key ? this : await SavedLog.open(this.#stores, found);
   }
 
   /**

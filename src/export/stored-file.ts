@@ -2,6 +2,7 @@
 import { zstdDecompressSync } from 'node:zlib';
 import { type FileMetaData, parquetMetadata, parquetReadObjects } from 'hyparquet';
 import { damaged } from '../bucket/index.ts';
+import type { Level } from '../contract/search.ts';
 import { messageOf } from '../errors.ts';
 import { ParquetFile } from './columns.ts';
 import { keyOf, type TableFile } from './files.ts';
@@ -29,6 +30,18 @@ function withoutMaps(metadata: FileMetaData): FileMetaData {
     return type === 'MAP' ? group : element;
   });
   return { ...metadata, schema };
+}
+
+/** The columns from which row-entries.ts makes an entry. */
+export interface StoredRow {
+  readonly offset: number;
+  readonly micros: bigint;
+  readonly level: Level | null;
+  readonly stream: string | null;
+  readonly labels: string | null;
+  readonly fields: readonly { readonly key: string; readonly value: string }[];
+  readonly key: Buffer | null;
+  readonly value: Buffer | null;
 }
 
 export class StoredFile {
@@ -62,6 +75,28 @@ export class StoredFile {
       }));
   }
 
+  async offsets(): Promise<number[]> {
+    const offsets: number[] = [];
+    for await (const rows of this.#groups({ columns: ['offset'] }))
+      for (const { offset } of rows) offsets.push(Number(offset));
+    return offsets;
+  }
+
+  async *rows(): AsyncGenerator<StoredRow[]> {
+    const columns = ['offset', 'time', 'level', 'stream', 'labels', 'fields', 'key', 'value'];
+    for await (const rows of this.#groups({ columns }, 'may have matching lines'))
+      yield rows.map((row) => ({
+        offset: Number(row.offset),
+        micros: row.time,
+        level: row.level ?? null,
+        stream: row.stream ?? null,
+        labels: row.labels ?? null,
+        fields: row.fields?.key_value ?? [],
+        key: row.key ? bufferOf(row.key) : null,
+        value: row.value ? bufferOf(row.value) : null,
+      }));
+  }
+
   /** A file with some of the rows. */
   async filtered(keeps: (offset: number) => boolean): Promise<{ bytes: Buffer; count: number }> {
     const copy = new ParquetFile(this.#file.release, 0);
@@ -75,7 +110,7 @@ export class StoredFile {
   }
 
   /** Rejects with `bucket-damaged` if the file is no Parquet. */
-  async *#groups(selection: { columns?: string[] } = {}) {
+  async *#groups(selection: { columns?: string[] } = {}, concern = 'has erased records') {
     const file = this.#bytes;
     try {
       const metadata = withoutMaps(parquetMetadata(file));
@@ -86,11 +121,7 @@ export class StoredFile {
         rowStart = rowEnd;
       }
     } catch (error) {
-      throw damaged(
-        this.#place,
-        keyOf(this.#file),
-        `has erased records, but cannot be read: ${messageOf(error)}`,
-      );
+      throw damaged(this.#place, keyOf(this.#file), `${concern}, but cannot be read: ${messageOf(error)}`);
     }
   }
 }
