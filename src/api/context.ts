@@ -3,7 +3,15 @@
 import type { ServerResponse } from 'node:http';
 import type { Logger } from 'pino';
 import type { UnheardCluster } from '../contract/collectors.ts';
-import type { BackupMade, ErasurePlan, ErasureScope, ErasureState, Opening } from '../contract/index.ts';
+import type {
+  BackupMade,
+  ErasurePlan,
+  ErasureScope,
+  ErasureState,
+  LineErasure,
+  LineErasurePlan,
+  Opening,
+} from '../contract/index.ts';
 import type { ErrorCode } from '../errors.ts';
 import type { Searches } from '../search/index.ts';
 import type { LoggerService, RecordSource } from '../service/index.ts';
@@ -65,6 +73,8 @@ export interface ApiContext {
   readonly eraser: {
     plan(topic: string, scope: ErasureScope): Promise<ErasurePlan>;
     begin(topic: string, scope: ErasureScope): Promise<void>;
+    planLines(request: LineErasure): Promise<LineErasurePlan>;
+    beginLines(request: LineErasure): Promise<void>;
     state(topic?: string): Promise<ErasureState>;
   };
   readonly searches: Searches;

@@ -30,6 +30,7 @@ import type { KnownHosts } from './request/head.ts';
 import { appendRoute } from './routes/append.ts';
 import { backupRoutes } from './routes/backups.ts';
 import { deleteRecordsRoutes } from './routes/delete-records.ts';
+import { lineErasureRoutes } from './routes/erase-lines.ts';
 import { erasureRoutes } from './routes/erasure.ts';
 import { groupRoutes } from './routes/groups.ts';
 import { operateRoutes } from './routes/operate.ts';
@@ -202,6 +203,7 @@ function routes(app: FastifyInstance, context: ApiContext): void {
   operateRoutes(app, context);
   backupRoutes(app, context);
   erasureRoutes(app, context);
+  lineErasureRoutes(app, context);
   probeRoutes(app, context);
   pageRoutes(app);
 }

@@ -50,16 +50,24 @@ export function* keyedRecordsOf(batch: Buffer): Generator<KeyedRecord, void, und
  * The batch with the records that `keeps` accepts: the same object if those are all, and null if there are none. It ends with its last
  * record, so a reader that asks for an offset below its end gets a record.
  */
-export async function thinned(
+export const thinned = (
   batch: Buffer,
   keeps: (record: KeyedRecord) => boolean,
   share?: Share,
-): Promise<Buffer | null> {
-  if (isMerged(batch)) return await thinnedMerged(batch, keeps, share);
+): Promise<Buffer | null> => rewritten(batch, (plain) => select(plain, keeps), share);
+
+/** Gives the new records of a batch without compression, or null if it stays as it is. */
+type Select = (plain: Buffer) => Steps<Selection> | null;
+
+/** As `thinned`, with any records. */
+export async function rewritten(batch: Buffer, choose: Select, share?: Share): Promise<Buffer | null> {
+  if (isMerged(batch)) return await rewrittenMerged(batch, choose, share);
   const plain = isCompressed(batch) ? await plainBatch(batch) : batch;
-  const { kept, count, lastOffset } = await inTurns(select(plain, keeps), share);
+  const steps = choose(plain);
+  if (steps === null) return batch;
+  const { kept, count, lastOffset, isSame } = await inTurns(steps, share);
   if (count === 0) return null;
-  if (count === batch.readInt32BE(FIELD.count)) return batch;
+  if (isSame) return batch;
   const records = Buffer.concat(kept.map(({ bytes, from, to }) => bytes.subarray(from, to)));
   // Of Kafka's codecs, all of its clients read only gzip. But it can be a hundred times larger than zstd, and burst a pack.
   const isZstd = codecAt(batch, 0) === CODEC.zstd;
@@ -75,15 +83,11 @@ export async function thinned(
 }
 
 /** It stays one batch. If a pack ended inside it, the bucket's copy would overlap that pack, and could bring removed records back. */
-async function thinnedMerged(
-  merged: Buffer,
-  keeps: (record: KeyedRecord) => boolean,
-  share?: Share,
-): Promise<Buffer | null> {
+async function rewrittenMerged(merged: Buffer, choose: Select, share?: Share): Promise<Buffer | null> {
   const left: Buffer[] = [];
   let isSame = true;
   for (const { bytes } of batchesOf(await unmerged(merged))) {
-    const kept = await thinned(bytes, keeps, share);
+    const kept = await rewritten(bytes, choose, share);
     if (kept !== null) left.push(kept);
     isSame &&= kept === bytes;
   }
@@ -96,11 +100,12 @@ async function thinnedMerged(
   return await columns.finish(share);
 }
 
-interface Selection {
+export interface Selection {
   /** Ranges of bytes. */
   readonly kept: { readonly bytes: Buffer; readonly from: number; to: number }[];
   readonly count: number;
   readonly lastOffset: number;
+  readonly isSame: boolean;
 }
 
 function* select(plain: Buffer, keeps: (record: KeyedRecord) => boolean): Steps<Selection> {
@@ -125,5 +130,5 @@ function* select(plain: Buffer, keeps: (record: KeyedRecord) => boolean): Steps<
     count += 1;
     lastOffset = record.offset;
   }
-  return { kept, count, lastOffset };
+  return { kept, count, lastOffset, isSame: count === seen };
 }

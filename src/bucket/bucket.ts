@@ -310,8 +310,10 @@ export class Bucket implements OldRecords {
     for (const one of found) this.#repair.note(one);
     this.#swept = { horizon: horizon.key, nextMs: clock.now() + (clock.now() - startedMs) * SWEEP_PAUSE };
     if (!erasure) return;
-    const { id, below, hasAppliedTombstones } = erasure;
+    const { id, below, hasAppliedTombstones, hasOverwrittenLines } = erasure;
     const remaining = [...swept.remaining, ...(this.#uncopied ? [this.#uncopied.message] : [])];
-    await command(noteErasure('progress', { id, below, hasAppliedTombstones, remaining }));
+    await command(
+      noteErasure('progress', { id, below, hasAppliedTombstones, hasOverwrittenLines, remaining }),
+    );
   }
 }

@@ -4,7 +4,14 @@
 // one case in which a log deletes in another's folder. A person must name the origin as lost, because in the bucket an idle log looks
 // the same. Only objects that may hold erased records are deleted.
 import { LoggerError } from '../errors.ts';
-import { type ErasedTopic, type Erasure, requestedIn, spansOf, topicIdOf } from '../log/index.ts';
+import {
+  decodeOffsets,
+  type ErasedTopic,
+  type Erasure,
+  requestedIn,
+  spansOf,
+  topicIdOf,
+} from '../log/index.ts';
 import { type Backup, partitionIn } from './backup.ts';
 import { collectKeys } from './extents.ts';
 import { backupsIn, intactBackup } from './find.ts';
@@ -155,6 +162,7 @@ function mayHold(backup: Backup, topics: readonly ErasedTopic[]): boolean {
       topic.at > 0 ||
       topic.deleted?.some(({ createdAt }) => createdAt < backup.offset) ||
       Object.entries(spansOf(topic)).some(([id, spans]) => spans.some(({ from }) => from < endOf(id))) ||
+      Object.entries(topic.lines ?? {}).some(([id, lines]) => (decodeOffsets(lines)[0] ?? 0) < endOf(id)) ||
       Object.keys(topic.tombstones ?? {}).some((id) => endOf(id) > 0),
   );
 }
@@ -176,7 +184,7 @@ async function sweepOrigin(
     topics.some(
       (topic) =>
         id in spansOf(topic) ||
-        id in (topic.tombstones ?? {}) ||
+        id in { ...topic.tombstones, ...topic.lines } ||
         topic.deleted?.some((deleted) => deleted.id === topicIdOf(id)) ||
         (topic.at > 0 && !partitionIn(head, id)),
     );

@@ -2,7 +2,14 @@
 // lets the volumes drop records. A large backup is made in steps, each with a command that names its progress, so that any leader can
 // continue it. A step that fails deletes its objects, or leaves them to the sweep.
 import { LoggerError, messageOf } from '../errors.ts';
-import { type BucketState, type Cut, type Erasure, erasedBelow, erasedTombstones } from '../log/index.ts';
+import {
+  type BucketState,
+  type Cut,
+  type Erasure,
+  erasedBelow,
+  erasureIn,
+  rewrittenBy,
+} from '../log/index.ts';
 import { type Backup, encodeBackup, encodeChecked, LOST_MAX, readBackup, versionAt } from './backup.ts';
 import type { Extent } from './extents.ts';
 import { backupKey, copyKeyOf, folderOf, newFolder, newStamp, pinKey, progressKey } from './keys.ts';
@@ -109,8 +116,7 @@ export class Saver {
       if (!error.isMissing) uncopied = error;
     };
     const isErased =
-      erasure &&
-      ((id: string) => erasedBelow(erasure, id) > 0 || erasedTombstones(erasure, id) !== undefined);
+      erasure && ((id: string) => erasedBelow(erasure, id) > 0 || rewrittenBy(erasure, id) > 0);
     const parts = { log, cut, objects, stepBytes, assertWanted, onDamage, isErased };
     let done =
       (await this.#progressOf(state, cut)) ??
@@ -242,7 +248,12 @@ export class Saver {
     const lineage = { ...(earlier ? this.#lineageAfter(earlier, cut.timeMs) : NO_LINEAGE), parent: key };
     // The volume has all that came after it.
     if (earlier !== null && earlier.offset >= cut.first) return { parent: earlier, lineage };
-    const saved = await standInExtents(cut, earlier, { key, timeMs: state.timeMs });
+    const saved = await standInExtents(
+      cut,
+      earlier,
+      { key, timeMs: state.timeMs },
+      erasureIn(this.#parts.log.tables.atEnd),
+    );
     const isReferred = saved.some(({ extents }) => extents.some((extent) => extent.key === key));
     const lost = [...(lineage.lost ?? []), key].slice(-LOST_MAX);
     return { parent: fromTheVolume(cut, saved), lineage: isReferred ? { ...lineage, lost } : lineage };

@@ -1,7 +1,7 @@
 // What the next backup continues if neither copy of the last one can be read: an earlier backup, and the log on the volume. Records
 // that neither has are not given up. An extent refers to the lost backup for them, so they are back once that is.
 import { mapInTurns } from '../lib/turns.ts';
-import { type Cut, type CutPartition, localFirstOf } from '../log/index.ts';
+import { type Cut, type CutPartition, type Erasure, localFirstOf } from '../log/index.ts';
 import { type Backup, partitionIn, readBackup, type SavedPartition } from './backup.ts';
 import { type Extent, within } from './extents.ts';
 import { backupsIn } from './find.ts';
@@ -29,12 +29,18 @@ export function standInExtents(
   cut: Cut,
   earlier: Backup | null,
   lost: { readonly key: string; readonly timeMs: number },
+  erasure?: Erasure,
 ): Promise<Pick<SavedPartition, 'id' | 'extents'>[]> {
+  // Once an erasure has swept the bucket, no backup with the text of its lines is left.
+  const unswept = erasure?.topics.filter(({ isDone, request }) =>
+    request === erasure.id ? erasure.remaining?.length !== 0 : !isDone,
+  );
+  const overwritten = new Set(unswept?.flatMap(({ lines = {} }) => Object.keys(lines)));
   return mapInTurns(cut.partitions, (partition: CutPartition) => {
     const { id, start, gapsBelow } = partition;
     const to = localFirstOf(partition);
     // An earlier state of a compacted partition could bring back a key whose tombstone has gone since.
-    const known = gapsBelow <= start ? earlier && partitionIn(earlier, id) : null;
+    const known = gapsBelow <= start && !overwritten.has(id) ? earlier && partitionIn(earlier, id) : null;
     const from = Math.max(start, known?.end ?? 0);
     const rest: Extent = {
       ...lost,

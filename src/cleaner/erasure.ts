@@ -1,25 +1,38 @@
 // The first step of an erasure: it packs the living records that share a batch with erased ones, which every later copy would carry
-// along. All erased records then lie in the present segments, which reclaim.ts deletes whether or not that pays.
+// along, and overwrites erased lines. All erased bytes then lie in the segments below `below`, which reclaim.ts deletes whether or not that pays.
 
 import { baseOffsetOf, endOffsetOf, thinned } from '../batch/index.ts';
 import {
+  type Erasure,
   erasedBelow,
   erasureIn,
+  type LogOffset,
   noteErasure,
   partitionIdIn,
   requestedIn,
   type TopicOffset,
 } from '../log/index.ts';
+import { linesToOverwrite, nextLine } from './overwriting.ts';
 import type { Pace } from './pace.ts';
 import type { Packer } from './packer.ts';
 import { type CleanerParts, type Partition, partitionsOf, readStored } from './parts.ts';
 import { TombstonePass } from './tombstones.ts';
 
+/** How far the step is. It outlasts a pause, but not the leadership: another leader's packs may not have overwritten the lines. */
+interface Open {
+  readonly id: LogOffset;
+  readonly epoch: number | undefined;
+  /** By partition id, as is `overwrittenBelow`. */
+  readonly passes: Map<string, TombstonePass>;
+  /** Set once only lines are left to do. */
+  below?: LogOffset;
+  readonly overwrittenBelow: Map<string, TopicOffset>;
+}
+
 export class ErasureStart {
   readonly #parts: CleanerParts;
   readonly #packer: Packer;
-  /** The passes of one erasure, by partition id. They outlast a pause. */
-  #open = { id: -1, passes: new Map<string, TombstonePass>() };
+  #open: Open | null = null;
 
   constructor(parts: CleanerParts, packer: Packer) {
     this.#parts = parts;
@@ -27,24 +40,65 @@ export class ErasureStart {
   }
 
   async run(pace: Pace): Promise<void> {
-    const { log, appends } = this.#parts;
+    const { log, replicated, appends } = this.#parts;
     const erasure = erasureIn(log.tables.committed);
-    if (erasure === undefined || erasure.below !== undefined) return this.#open.passes.clear();
-    if (this.#open.id !== erasure.id) this.#open = { id: erasure.id, passes: new Map() };
-    const { passes } = this.#open;
+    if (erasure === undefined || erasure.below !== undefined) {
+      this.#open = null;
+      return;
+    }
+    const { id } = erasure;
+    const { epoch } = replicated.role;
+    if (this.#open?.id !== id || this.#open.epoch !== epoch)
+      this.#open = { id, epoch, passes: new Map(), overwrittenBelow: new Map() };
+    const open = this.#open;
+    if (open.below === undefined) {
+      if (!(await this.#removeDeleted(erasure, open, pace))) return;
+      const { end } = log;
+      await appends.command({ newSegment: true });
+      open.below = end;
+    }
+    for (const partition of partitionsOf(this.#parts))
+      if (!(await this.#overwrite(partition, open, pace))) return;
+    if (replicated.role.epoch !== epoch) return;
+    const done = { hasAppliedTombstones: true, hasOverwrittenLines: true };
+    await appends.command(noteErasure('progress', { id, below: open.below, ...done }));
+  }
+
+  /** Resolves with false if it pauses. */
+  async #removeDeleted(erasure: Erasure, { passes }: Open, pace: Pace): Promise<boolean> {
     const tombstones = new Map(requestedIn(erasure).flatMap((one) => Object.entries(one.tombstones ?? {})));
     for (const partition of partitionsOf(this.#parts)) {
-      const id = partitionIdIn(log.tables.committed, partition.place) ?? '';
+      const id = partitionIdIn(this.#parts.log.tables.committed, partition.place) ?? '';
       await this.#cutFirstBatch(partition, erasedBelow(erasure, id));
       const tombstonesBelow = tombstones.get(id);
       if (tombstonesBelow === undefined) continue;
       const pass = passes.get(id) ?? new TombstonePass(this.#parts, this.#packer, tombstonesBelow);
       passes.set(id, pass);
-      if (!(await pass.advance(partition, pace))) return;
+      if (!(await pass.advance(partition, pace))) return false;
     }
-    const below = log.end;
-    await appends.command({ newSegment: true });
-    await appends.command(noteErasure('progress', { id: erasure.id, below, hasAppliedTombstones: true }));
+    return true;
+  }
+
+  /** Packs the partition's first batch, and each batch with an erased line. Resolves with false if it pauses. */
+  async #overwrite(partition: Partition, { overwrittenBelow }: Open, pace: Pace): Promise<boolean> {
+    const { log } = this.#parts;
+    const { place } = partition;
+    const lines = linesToOverwrite(this.#parts, place);
+    if (lines === null) return true;
+    const id = partitionIdIn(log.tables.committed, place) ?? '';
+    for (;;) {
+      const done = overwrittenBelow.get(id);
+      const { first, committed } = log.partition(place);
+      const wanted = Math.max(first, done === undefined ? 0 : nextLine(lines, done));
+      const until = log.tables.commitOf(place.number);
+      if (wanted >= until || partitionIdIn(log.tables.committed, place) !== id) return true;
+      if (!pace.mayWrite()) return false;
+      // Packs must follow each other. With `thin`, a pack that would change nothing is not written.
+      const from = Math.min(wanted, Math.max(first, committed.packedBelow));
+      const order = { from, until, thin: async (batch: Buffer) => batch, share: pace.share() };
+      overwrittenBelow.set(id, await this.#packer.pack(partition, order));
+      await pace.rest();
+    }
   }
 
   /** A trim may end inside a batch. */

@@ -3,8 +3,11 @@
 import { batchesOf, endOffsetOf, readHeader, thinned } from '../batch/index.ts';
 import { LoggerError } from '../errors.ts';
 import { free, release } from '../lib/buffers.ts';
+import type { Share } from '../lib/turns.ts';
 import { erasureIn, type Pack, type PartitionPlace, type TopicOffset } from '../log/index.ts';
+import { type HasErased, overwritten } from './erased-batch.ts';
 import type { Merging } from './merging.ts';
+import { erasedIn } from './overwriting.ts';
 import { type CleanerParts, type Partition, readStored, SupersededError } from './parts.ts';
 
 /** Beyond this many, packs get larger: every snapshot lists them. */
@@ -32,6 +35,8 @@ export interface PackOrder {
   readonly merging?: Merging;
   /** Asks for a small pack. It is granted while the log has few packs. */
   readonly isSmall?: boolean;
+  /** For overwriting erased lines. */
+  readonly share?: Share;
 }
 
 interface Draft {
@@ -41,6 +46,8 @@ interface Draft {
   sizeBytes: number;
   inputBytes: number;
   isThinned: boolean;
+  readonly erased: HasErased | null;
+  isOverwritten: boolean;
 }
 
 export class Packer {
@@ -103,8 +110,8 @@ export class Packer {
     if (order.merging) keep(draft, await order.merging.finish());
     const { from, to, batches, sizeBytes } = draft;
     // Packs must follow each other, so records where they were appended are copied even if all stay.
-    const isSame =
-      !draft.isThinned && to <= packedBelow && replaced.filter((pack) => pack.from < to).length <= 1;
+    const isChanged = draft.isThinned || draft.isOverwritten;
+    const isSame = !isChanged && to <= packedBelow && replaced.filter((pack) => pack.from < to).length <= 1;
     if (order.thin && isSame) return to;
     // Compaction and merging free nothing by themselves, so they must not take the space with which segments are freed.
     if ((order.thin || order.merging) && sizeBytes >= log.roomToCompactBytes)
@@ -139,7 +146,16 @@ export class Packer {
     order: PackOrder,
   ): Promise<Draft> {
     const { start } = this.#parts.log.partition(place).committed;
-    const draft: Draft = { from, to: from, batches: [], sizeBytes: 0, inputBytes: 0, isThinned: false };
+    const draft: Draft = {
+      from,
+      to: from,
+      batches: [],
+      sizeBytes: 0,
+      inputBytes: 0,
+      isThinned: false,
+      erased: erasedIn(this.#parts, place),
+      isOverwritten: false,
+    };
     const limit =
       order.isSmall && this.#hasFewPacks ? Math.ceil(SMALL_SHARE * this.#packBytes) : this.#packBytes;
     // A batch with columns nearly fills a pack. The end of the pack would cut the next one short.
@@ -183,11 +199,13 @@ export class Packer {
   }
 }
 
-async function add(draft: Draft, batch: Buffer, { thin, merging }: PackOrder): Promise<void> {
-  const left = thin ? await thin(batch) : batch;
+async function add(draft: Draft, batch: Buffer, { thin, merging, share }: PackOrder): Promise<void> {
+  const kept = thin ? await thin(batch) : batch;
   draft.inputBytes += batch.length;
-  draft.isThinned ||= left !== batch;
-  if (left === null) return;
+  draft.isThinned ||= kept !== batch;
+  if (kept === null) return;
+  const left = draft.erased ? await overwritten(kept, draft.erased, share) : kept;
+  draft.isOverwritten ||= left !== kept;
   if (merging) keep(draft, await merging.add(left));
   // A view would keep all that was read in memory.
   else keep(draft, [thin && left === batch ? Buffer.from(left) : left]);

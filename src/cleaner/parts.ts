@@ -45,7 +45,7 @@ export const DEFAULT_SIZES: CleanerSizes = {
 export interface CleanerParts {
   readonly log: SharedLog;
   readonly replicated: {
-    readonly role: { readonly kind: string };
+    readonly role: { readonly kind: string; readonly epoch?: number };
     readonly catchUp: string;
     readonly commit: LogOffset;
     readonly time: { now(): number; certainMs(): number };

@@ -16,7 +16,8 @@ import {
 } from '../log/index.ts';
 
 /** Every snapshot lists them. */
-const TOPICS_MAX = 100;
+const TOPICS_MAX = 1000;
+const DELETED_MAX = 100;
 /** A request waits for the search for tombstones. Beyond this, a compacted topic is taken to have some. */
 const SCANNED_MAX_BYTES = 16 * 1024 * 1024;
 
@@ -83,6 +84,7 @@ export async function requestFor(
     starts: Object.fromEntries(partitions.map(({ id, erased }) => [id, erased.at(-1)?.to ?? 0])),
     spans: { ...earlierSpans, ...Object.fromEntries(trimmed.map(({ id, erased }) => [id, erased])) },
     tombstones: Object.fromEntries(compacted.map(({ id, tombstonesBelow }) => [id, tombstonesBelow])),
+    ...(earlier?.lines && { lines: earlier.lines }),
     ...(compacted.length > 0 && { compaction: compactionOf(log, stored) }),
   };
   if (trimmed.length + compacted.length + topic.deleted.length === 0 && topic.at === 0)
@@ -154,7 +156,9 @@ function deletionsOf(log: DurableLog, name: string, scope: ErasureScope, earlier
   const byId = new Map(
     [...(earlier?.deleted ?? []), ...remembered].map(({ id, createdAt }) => [id, { id, createdAt }]),
   );
-  const deleted = [...byId.values()].sort((one, other) => one.createdAt - other.createdAt).slice(-TOPICS_MAX);
+  const deleted = [...byId.values()]
+    .sort((one, other) => one.createdAt - other.createdAt)
+    .slice(-DELETED_MAX);
   if (scope.deleted) return { deleted, at: committed.named(name)?.createdAt ?? log.end };
   // Stored data: 0.6.0 also set `at` for a topic that was only trimmed.
   const wasMeant =
@@ -166,12 +170,19 @@ function deletionsOf(log: DurableLog, name: string, scope: ErasureScope, earlier
 export function outcomeOf(erasure: Erasure, hasBucket: boolean): 'running' | 'failed' | 'done' {
   const { below, remaining } = erasure;
   if (below === undefined || (hasBucket && remaining === undefined)) return 'running';
-  return remaining?.length || hasSkippedTombstones(erasure) ? 'failed' : 'done';
+  return remaining?.length || hasSkippedTombstones(erasure) || hasSkippedLines(erasure) ? 'failed' : 'done';
 }
 
 /** Stored data: a leader of 0.6.0 ignored the tombstones of an erasure that a later version had requested. */
 export const hasSkippedTombstones = (erasure: Erasure): boolean =>
   erasure.below !== undefined && !erasure.hasAppliedTombstones && hasTombstones(erasure);
+
+/** Stored data: see `hasOverwrittenLines`. */
+export const hasSkippedLines = (erasure: Erasure): boolean =>
+  erasure.below !== undefined && !erasure.hasOverwrittenLines && hasLines(erasure);
+
+export const hasLines = (erasure: Erasure): boolean =>
+  requestedIn(erasure).some(({ lines }) => lines !== undefined);
 
 const hasTombstones = (erasure: Erasure): boolean =>
   requestedIn(erasure).some(({ tombstones = {} }) => Object.keys(tombstones).length > 0);
@@ -179,7 +190,7 @@ const hasTombstones = (erasure: Erasure): boolean =>
 /** The topics for the request with this id. It takes over those of an erasure that still runs. */
 export function topicsAfter(
   last: Erasure | undefined,
-  topic: ErasedTopic,
+  named: readonly ErasedTopic[],
   id: number,
   hasBucket: boolean,
 ): ErasedTopic[] {
@@ -187,7 +198,7 @@ export function topicsAfter(
   const marks =
     last && { running: { request: id }, failed: {}, done: { isDone: true } }[outcomeOf(last, hasBucket)];
   const others = (last?.topics ?? [])
-    .filter(({ name }) => name !== topic.name)
+    .filter(({ name }) => !named.some((topic) => topic.name === name))
     .map((other) => (requested.includes(other) ? { ...other, ...marks } : other));
-  return [...others, { ...topic, request: id }].slice(-TOPICS_MAX);
+  return [...others, ...named.map((topic) => ({ ...topic, request: id }))].slice(-TOPICS_MAX);
 }

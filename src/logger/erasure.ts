@@ -1,14 +1,36 @@
 // Erasure, as each logger takes part in it: the leader records a request and reports the state, and every logger cleans its own volume
 // once it finds the request in the log. docs/internals/storage.md#erasure has the steps.
 import { readdir, readFile, rm, writeFile } from 'node:fs/promises';
-import type { ErasurePlan, ErasureScope, ErasureState } from '../contract/index.ts';
+import type {
+  ErasurePlan,
+  ErasureScope,
+  ErasureState,
+  LineErasure,
+  LineErasurePlan,
+} from '../contract/index.ts';
 import { LoggerError } from '../errors.ts';
-import { BEGIN_PACKS, erasureIn, isSetAside, LOG_DIRECTORY, noteErasure, requestedIn } from '../log/index.ts';
+import {
+  BEGIN_PACKS,
+  type Erasure,
+  erasureIn,
+  isSetAside,
+  LOG_DIRECTORY,
+  noteErasure,
+  requestedIn,
+} from '../log/index.ts';
 import type { Searches } from '../search/index.ts';
 import type { LoggerService } from '../service/index.ts';
 import type { Cluster, LoggerContext } from './cluster.ts';
 import { KeyChecks } from './erasure-keys.ts';
-import { hasSkippedTombstones, outcomeOf, requestFor, topicsAfter } from './erasure-request.ts';
+import { lineRequestFor } from './erasure-lines.ts';
+import {
+  hasLines,
+  hasSkippedLines,
+  hasSkippedTombstones,
+  outcomeOf,
+  requestFor,
+  topicsAfter,
+} from './erasure-request.ts';
 import type { Storage } from './storage.ts';
 
 /** Has the id of the last erasure on this volume, which spares a log that is set aside later. */
@@ -17,6 +39,10 @@ const IS_DOWN = 'is down, and erases its volume when it returns';
 const IS_SILENT = 'does not answer';
 /** Stored data: see `hasSkippedTombstones`. */
 const WAS_SKIPPED = 'a leader before 0.7.0 has left the records that tombstones deleted: erase again';
+
+const LINES_SKIPPED =
+  'a leader of version 0.11.0 has taken part in the erasure of lines: upgrade all loggers, and erase again';
+const IS_SILENT_OR_OLD = `${IS_SILENT}, or must be upgraded to erase lines`;
 
 interface EraserParts extends Pick<Cluster, 'replicated' | 'transport'> {
   readonly context: Pick<LoggerContext, 'config' | 'opened' | 'health'>;
@@ -36,17 +62,15 @@ export class Eraser {
     this.#parts = parts;
     this.#log = parts.context.opened.log;
     this.#keys = new KeyChecks(this.#log, parts.storage.cleaner);
-    for (const call of ['has-erased', 'has-erased-keys'] as const)
+    for (const call of ['has-erased', 'has-erased-keys', 'has-erased-lines'] as const)
       parts.transport.calls.serve(call, async (request) => request?.id === this.#cleanedId);
   }
 
   /** What `begin` would do, after a trim if the scope needs one. It rejects for the same reasons. */
   async plan(name: string, scope: ErasureScope = {}): Promise<ErasurePlan> {
-    const { context, replicated, transport, storage } = this.#parts;
+    const { storage } = this.#parts;
     const { topic, partitions, isRepeat, requested } = await this.#prepare(name, scope);
     const survey = isRepeat ? null : await storage.bucket?.survey(requested, scope.lost ?? []);
-    const reachable = [context.config.id, ...transport.connectedIds()];
-    const down = replicated.members.filter(({ id }) => !reachable.includes(id));
     return {
       topic: name,
       isRepeat,
@@ -54,12 +78,47 @@ export class Eraser {
       deletedIds: (topic.deleted ?? []).map(({ id }) => id),
       deletedBelow: topic.at,
       backups: survey?.backups ?? [],
-      remaining: [
-        ...(survey?.remaining ?? []),
-        ...(await this.#keys.preview(topic)),
-        ...down.map(({ id }) => `${id} ${IS_DOWN}`),
-      ],
+      remaining: [...(survey?.remaining ?? []), ...(await this.#keys.preview(topic)), ...this.#downMembers],
     };
+  }
+
+  get #downMembers(): string[] {
+    const { context, replicated, transport } = this.#parts;
+    const reachable = [context.config.id, ...transport.connectedIds()];
+    return replicated.members.filter(({ id }) => !reachable.includes(id)).map(({ id }) => `${id} ${IS_DOWN}`);
+  }
+
+  /** What `beginLines` would do. It rejects for the same reasons. */
+  async planLines({ lines, lost = [] }: LineErasure): Promise<LineErasurePlan> {
+    await this.#parts.replicated.confirmLeadership();
+    const { requested, forgottenLines } = this.#lineRequest(lines);
+    const survey = requested && (await this.#parts.storage.bucket?.survey(requested, lost));
+    const remaining = [...(survey?.remaining ?? []), ...this.#downMembers];
+    return { isRepeat: requested === null, forgottenLines, backups: survey?.backups ?? [], remaining };
+  }
+
+  /** Requests that lines be overwritten. A repetition changes nothing, unless the erasure has failed. */
+  async beginLines({ lines, lost = [] }: LineErasure): Promise<void> {
+    const { replicated, storage } = this.#parts;
+    await replicated.confirmLeadership();
+    const surveyed = lost.length > 0 && this.#lineRequest(lines).requested;
+    const survey = surveyed ? await storage.bucket?.survey(surveyed, lost) : null;
+    const { id, topics } = this.#lineRequest(lines);
+    if (topics === null) return;
+    await storage.appends.command(
+      noteErasure('request', { id, topics, origins: survey?.origins }),
+      BEGIN_PACKS,
+    );
+  }
+
+  #lineRequest(lines: LineErasure['lines']) {
+    const id = this.#log.end;
+    const { topics, forgottenLines } = lineRequestFor(
+      this.#log,
+      this.#parts.service.topics.default.topicId,
+      lines,
+    );
+    return { id, topics, forgottenLines, requested: topics && requestedIn({ id, topics }) };
   }
 
   /** Requests the erasure of what was deleted in a topic, or of the deleted topic. A repetition changes nothing. */
@@ -76,7 +135,7 @@ export class Eraser {
     // Only `lost` needs the bucket, so other requests are also recorded during an outage.
     const survey = scope.lost && (await bucket?.survey(requested, scope.lost));
     const { end: id, tables } = this.#log;
-    const topics = topicsAfter(erasureIn(tables.atEnd), topic, id, tables.atEnd.bucket !== null);
+    const topics = topicsAfter(erasureIn(tables.atEnd), [topic], id, tables.atEnd.bucket !== null);
     await appends.command(noteErasure('request', { id, topics, origins: survey?.origins }), BEGIN_PACKS);
   }
 
@@ -93,7 +152,7 @@ export class Eraser {
     const hasBucket = committed.bucket !== null;
     const isLast = last !== undefined && earlier?.request === last.id;
     const isCovered = isLast ? outcomeOf(last, hasBucket) !== 'failed' : earlier?.isDone === true;
-    const requested = requestedIn({ id: log.end, topics: topicsAfter(last, topic, log.end, hasBucket) });
+    const requested = requestedIn({ id: log.end, topics: topicsAfter(last, [topic], log.end, hasBucket) });
     return { topic, partitions, needsTrim, requested, isRepeat: isCovered && !isNew };
   }
 
@@ -109,13 +168,14 @@ export class Eraser {
     const erasure = erasureIn(committed);
     const topic = erasure?.topics.findLast((one) => one.name === (name ?? one.name));
     if (erasure === undefined || topic === undefined)
-      return { topic: null, below: [], pending: [], remaining: [] };
+      return { topic: null, below: [], pending: [], remaining: [], erasesLines: false };
     const { remaining: inBucket } = erasure;
     this.#keys.start(name === undefined ? requestedIn(erasure) : [topic]);
-    const { pending, silent } = await this.#askMembers(erasure.id);
+    const { pending, silent } = await this.#askMembers(erasure);
     const remaining = [
       ...(inBucket ?? []),
       ...(hasSkippedTombstones(erasure) ? [WAS_SKIPPED] : []),
+      ...(hasSkippedLines(erasure) ? [LINES_SKIPPED] : []),
       ...silent,
     ];
     if (committed.bucket !== null && inBucket === undefined) pending.push('the bucket');
@@ -127,12 +187,17 @@ export class Eraser {
     const keys = await this.#keys.report(name, pending.length === 0);
     pending.push(...keys.pending);
     remaining.push(...keys.remaining);
-    return { topic: topic.name, below: Object.values(topic.starts), pending, remaining };
+    const below = Object.values(topic.starts);
+    return { topic: topic.name, below, pending, remaining, erasesLines: hasLines(erasure) };
   }
 
   /** The ids of the loggers that are still erasing, and a sentence for each that does not answer. */
-  async #askMembers(id: number): Promise<{ pending: string[]; silent: string[] }> {
+  async #askMembers(erasure: Erasure): Promise<{ pending: string[]; silent: string[] }> {
     const { context, replicated, transport, searches } = this.#parts;
+    const { id } = erasure;
+    const [call, isSilent] = hasLines(erasure)
+      ? (['has-erased-lines', IS_SILENT_OR_OLD] as const)
+      : (['has-erased', IS_SILENT] as const);
     const pending: string[] = [];
     const silent: string[] = [];
     const connected = transport.connectedIds();
@@ -141,9 +206,9 @@ export class Eraser {
       const reply =
         peer === context.config.id
           ? id === this.#cleanedId && searches.hasErased(id)
-          : transport.calls.call(peer, 'has-erased', { id });
+          : transport.calls.call(peer, call, { id });
       const isDone = await Promise.resolve(reply).catch(() => null);
-      if (isDone === null) silent.push(`${peer} ${connected.includes(peer) ? IS_SILENT : IS_DOWN}`);
+      if (isDone === null) silent.push(`${peer} ${connected.includes(peer) ? isSilent : IS_DOWN}`);
       else if (!isDone) pending.push(peer);
     };
     await Promise.all(Array.from(new Set([...replicated.members.map((one) => one.id), ...connected]), ask));

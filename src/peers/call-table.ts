@@ -63,6 +63,8 @@ export interface CallTypes {
   'has-erased': { request: { readonly id: number }; reply: boolean };
   /** The same. A leader of 0.11.0 makes this call for an erasure with tombstones. */
   'has-erased-keys': { request: { readonly id: number }; reply: boolean };
+  /** The same for an erasure of lines, which a logger of 0.11.0 would leave in its search index. */
+  'has-erased-lines': { request: { readonly id: number }; reply: boolean };
   /** A follower checks that the leader lives, before it names it to a Kafka client. */
   ping: { request: Empty; reply: null };
 }
@@ -106,5 +108,6 @@ export const CALL_SHAPES: Readonly<Record<CallKind, { readonly request: Check; r
   },
   'has-erased': { request: object({ id: whole }), reply: flag },
   'has-erased-keys': { request: object({ id: whole }), reply: flag },
+  'has-erased-lines': { request: object({ id: whole }), reply: flag },
   ping: { request: anyObject, reply: (value) => value === null },
 };

@@ -7,13 +7,13 @@ import {
   type ActiveProducer,
   DEFAULT_TOPIC,
   erasedBelow,
-  erasedTombstones,
   erasureIn,
   type LogOffset,
   localFirstOf,
   type Partition,
   type ProducerState,
   partitionIdIn,
+  rewrittenBy,
   type SharedLog,
   type StoredPartition,
   type TopicOffset,
@@ -139,7 +139,7 @@ export class PartitionAccess implements PartitionLog {
 
   get keysErasedBy(): number {
     const { committed } = this.#parts.log.tables;
-    return erasedTombstones(erasureIn(committed), partitionIdIn(committed, this.#place))?.request ?? 0;
+    return rewrittenBy(erasureIn(committed), partitionIdIn(committed, this.#place));
   }
 
   get gapsBelow(): TopicOffset {

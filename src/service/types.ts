@@ -225,7 +225,7 @@ export interface PartitionLog {
   readonly gapsBelow: TopicOffset;
   /** Nothing that is derived from the records below it may be kept. */
   readonly erasedBelow: TopicOffset;
-  /** The id of the last erasure of the records that its tombstones have deleted; 0 if there was none. */
+  /** The id of the last erasure of single lines, or of the records that its tombstones have deleted; 0 if there was none. */
   readonly keysErasedBy: number;
   /** No committed record has a later log time. It costs no read; Infinity if it is unknown. */
   readonly lastLogMs: number;

@@ -109,6 +109,8 @@ export async function startApi(
     service,
     searches,
     eraser: {
+      planLines: async () => ({ isRepeat: false, forgottenLines: 0, backups: [], remaining: [] }),
+      beginLines: async () => {},
       plan: async (topic) => ({
         topic,
         isRepeat: false,

@@ -27,6 +27,8 @@ interface Span {
   readonly partition: PartitionLog;
   readonly from: number;
   readonly below: number;
+  /** `keysErasedBy` of the partition before the read. */
+  readonly erasure: number;
   readonly batches: readonly Buffer[];
   readonly sizeBytes: number;
 }
@@ -80,11 +82,11 @@ export class Chunks {
 
   /**
    * Events from `from` on, which must be below the commit. Live readers share them: those that have caught up all need the same offset
-   * next, and reading and formatting records costs more than sending them. Committed records never change, so a chunk stays valid.
+   * next, and reading and formatting records costs more than sending them. Only an erasure changes committed records, so a chunk stays valid until then.
    */
   events(topic: PartitionLog, from: Position): Promise<Chunk> {
     const { offset, inRow } = from;
-    const key = `${offset} ${inRow && JSON.stringify(inRow)} ${topic.topicId} ${topic.index} ${topic.sinceMs}`;
+    const key = `${offset} ${inRow && JSON.stringify(inRow)} ${topic.topicId} ${topic.index} ${topic.sinceMs} ${topic.keysErasedBy}`;
     // Records that retention or compaction has removed are gone for every reader, cached or not.
     const known = offset < Math.max(topic.offsets.first, topic.gapsBelow) ? undefined : this.#live.get(key);
     if (known !== undefined) return known;
@@ -149,7 +151,12 @@ export class Chunks {
     // Retention, or the deletion of the topic, may have removed the records since.
     if (offset < offsets.first || offset >= offsets.commit) return null;
     for (const span of this.#begun.keys())
-      if (span.partition === partition && span.from <= offset && offset < span.below) {
+      if (
+        span.partition === partition &&
+        span.from <= offset &&
+        offset < span.below &&
+        span.erasure === partition.keysErasedBy
+      ) {
         this.#remove(span);
         return span;
       }
@@ -189,9 +196,10 @@ export class Chunks {
 }
 
 async function read(topic: PartitionLog, from: number, below: number, maxBytes: number): Promise<Span> {
+  const erasure = topic.keysErasedBy;
   const { batches, next } = await topic.read(from, { maxRecords: below - from, maxBytes });
   const sizeBytes = batches.reduce((sum, { length }) => sum + length, 0);
   // Readers at earlier records of the first batch can use it too.
   const first = batches[0] === undefined ? from : baseOffsetOf(batches[0]);
-  return { partition: topic, from: first, below: next, batches, sizeBytes };
+  return { partition: topic, from: first, below: next, erasure, batches, sizeBytes };
 }

@@ -39,7 +39,7 @@ interface Notes {
   /** Those that its patterns have selected. */
   topics?: readonly { readonly name: string }[];
   form?: URLSearchParams;
-  command?: Buffer;
+  command?: Buffer | undefined;
 }
 
 const notes = new WeakMap<FastifyRequest, Notes>();
@@ -53,7 +53,7 @@ export function noteForAudit(request: FastifyRequest, more: Notes): void {
 function kindOf({ operationId, rule: { roles }, tags }: Operation, method: string): AuditKind | null {
   if (roles[0] === 'produce') return null;
   if (SEARCHING.test(operationId)) return 'search';
-  if (READS.includes(method)) return tags[0] === 'log' ? 'use' : null;
+  if (READS.includes(method) || operationId.startsWith('plan')) return tags[0] === 'log' ? 'use' : null;
   return DELETING.test(operationId) ? 'deletion' : 'change';
 }
 

@@ -33,7 +33,7 @@ export function erasureRoutes(app: FastifyInstance, { service, eraser }: ApiCont
   });
 }
 
-const FOLDERS = /^log-[\da-f-]{21}(,log-[\da-f-]{21}){0,99}$/;
+export const FOLDERS = /^log-[\da-f-]{21}(,log-[\da-f-]{21}){0,99}$/;
 
 function targetOf(request: FastifyRequest): { topic: string; scope: ErasureScope } {
   const query = readQuery(request.query, ['topic', 'through', 'from', 'partition', 'deleted', 'lost']);
@@ -76,7 +76,7 @@ const PARAMETERS = [
     type: 'string',
   }),
 ];
-const REFUSALS = [
+export const ERASURE_REFUSALS = [
   'unknown-topic',
   'unknown-partition',
   'offset-out-of-range',
@@ -86,7 +86,7 @@ const REFUSALS = [
   'bucket-damaged',
 ] as const;
 
-const GET_ERASURE: Operation = {
+export const GET_ERASURE: Operation = {
   operationId: 'getErasure',
   summary: 'Show the state of the last erasure',
   tags: ['cluster'],
@@ -101,7 +101,7 @@ const ERASE: Operation = {
   summary: 'Erase the deleted records of a topic',
   description: 'It continues in the background, and also deletes earlier backups and logs in quarantine.',
   parameters: PARAMETERS,
-  errors: [...REFUSALS, 'outcome-unknown', 'disk-full'],
+  errors: [...ERASURE_REFUSALS, 'outcome-unknown', 'disk-full'],
 };
 
 const PLAN_ERASURE: Operation = {
@@ -110,5 +110,5 @@ const PLAN_ERASURE: Operation = {
   summary: 'Show what an erasure would delete',
   parameters: PARAMETERS,
   responses: { '200': json('Nothing was changed', ERASURE_PLAN) },
-  errors: REFUSALS,
+  errors: ERASURE_REFUSALS,
 };

@@ -79,8 +79,8 @@ export async function commandOf(
   reply: FastifyReply,
   context: ApiContext,
   parameters: readonly string[] = [],
+  limit: BodyLimit = limitOf(context),
 ): Promise<Buffer> {
-  const limit = limitOf(context);
   refuseUnlessLeading(context.service);
   readQuery(request.query, parameters);
   contentType(request.headers, [JSON_TYPE], JSON_TYPE);

@@ -110,6 +110,10 @@ export function linesErasedBy(erasure: Erasure | undefined, id: string | null): 
   return request === erasure?.id && !erasure?.hasOverwrittenLines ? undefined : request;
 }
 
+/** The last erasure that has changed or removed records between others of a partition; 0 if there was none, or if it is under way. */
+export const rewrittenBy = (erasure: Erasure | undefined, id: string | null): LogOffset =>
+  Math.max(erasedTombstones(erasure, id)?.request ?? 0, linesErasedBy(erasure, id) ?? 0);
+
 export const noteErasure = (part: 'request' | 'progress', value: Partial<Erasure>): Command => ({
   configure: { id: null, settings: [[`erasure.${part}`, JSON.stringify(value)]], replace: false },
 });
