@@ -126,7 +126,8 @@ export async function findLines(
     return file.from < endOf(file) || needsTakeover(file);
   };
   const found = new Map<string, PartitionLines & { readonly all: Set<number> }>();
-  const [partly, folders, remaining] = [[] as string[], new Set<string>(), new Set(survey.remaining)];
+  // An interrupted command may have erased lines in the log, where no search finds them now.
+  const holders = await filesWithLines(table, log, new Map());
   let count = 0;
   for await (const { file, stored, advance } of opened(table, log, isWanted)) {
     if (needsTakeover(file))
@@ -149,16 +150,12 @@ export async function findLines(
       advance(rows.length);
     }
     if (offsets.size === 0) continue;
-    if (!log.continues(file))
-      remaining.add(`${place.url} has these records in files of the release ${file.release}`);
-    else if (log.isUndone(file))
-      return refusal(`a restore went back behind ${place.url}/${keyOf(file)}: export once first`);
-    else {
-      partly.push(keyOf(file));
-      folders.add(file.topic);
-    }
+    holders.push(file);
     // Its offsets belong to other lines now.
-    if (log.isUndone(file)) continue;
+    if (log.isUndone(file)) {
+      if (!log.continues(file)) continue;
+      return refusal(`a restore went back behind ${place.url}/${keyOf(file)}: export once first`);
+    }
     const { topic, topicId } = partition ?? { topic: file.topic, topicId: topicIdOf(id) };
     const index = Number(id.slice(id.lastIndexOf('-') + 1));
     const lines = found.get(id) ?? { topic, topicId, partition: index, offsets: [], all: new Set() };
@@ -169,12 +166,18 @@ export async function findLines(
     const excess = excessOf([...found.values()], count);
     if (excess !== null) return refusal(`${excess} in ${place.url}: narrow the query or its period`);
   }
+  const own = holders.filter((file) => log.continues(file));
+  const others = holders.filter((file) => !log.continues(file)).map((file) => inRelease(place, file));
   return {
     lines: Array.from(found.values(), ({ all, ...lines }) => ({
       ...lines,
       offsets: [...all].sort((one, other) => one - other),
     })),
-    survey: { ...survey, partly, topics: [...folders], remaining: [...remaining] },
+    survey: {
+      ...survey,
+      partly: [...new Set(own.map(keyOf))],
+      remaining: [...new Set([...survey.remaining, ...others])],
+    },
   };
 }
 
@@ -202,22 +205,31 @@ export async function foldersOfLines({ stores, source, place }: Table, given: Of
   return [...new Set(files.map(({ topic }) => topic))];
 }
 
+/** The files that have rows of erased lines. */
+async function filesWithLines(table: Table, log: SavedLog, given: Offsets): Promise<TableFile[]> {
+  const erasedIn = erasedOf(log, given);
+  const files: TableFile[] = [];
+  for await (const { file, stored, advance } of opened(table, log, (one) => erasedIn(one).length > 0)) {
+    const [offsets, erased] = [await stored.offsets(), new Set(erasedIn(file))];
+    advance(offsets.length);
+    if (offsets.some((offset) => erased.has(offset))) files.push(file);
+  }
+  return files;
+}
+
+const inRelease = ({ url }: Place, { release }: TableFile): string =>
+  `${url} has these records in files of the release ${release}`;
+
 /** Reads the table back, and describes the copies that remain. */
 export async function copiesOfLines(table: Table, given: Offsets): Promise<string[]> {
   const { stores, source, place } = table;
   const { obstacle, remaining } = await surveyTable(table, null);
   const copies = new Set([...(obstacle === null ? [] : [obstacle]), ...remaining]);
   const log = await SavedLog.open(stores, await findBackup(stores, source));
-  const erasedIn = erasedOf(log, given);
   const left: string[] = [];
-  for await (const { file, stored, advance } of opened(table, log, (one) => erasedIn(one).length > 0)) {
-    const offsets = await stored.offsets();
-    advance(offsets.length);
-    const erased = new Set(erasedIn(file));
-    if (!offsets.some((offset) => erased.has(offset))) continue;
+  for (const file of await filesWithLines(table, log, given))
     if (log.continues(file)) left.push(keyOf(file));
-    else copies.add(`${place.url} has these records in files of the release ${file.release}`);
-  }
+    else copies.add(inRelease(place, file));
   const more = left.length > 1 ? `, and so have ${grouped(left.length - 1)} more` : '';
   if (left.length > 0) copies.add(`${place.url}/${left[0]} still has erased lines${more}`);
   return [...copies];

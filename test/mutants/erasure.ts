@@ -5,6 +5,7 @@ const ERASER = 'src/logger/erasure.ts';
 const REQUEST = 'src/logger/erasure-request.ts';
 const SWEEP = 'src/bucket/erasure-sweep.ts';
 const ROWS = 'src/export/erasure.ts';
+const SURVEY = 'src/export/line-survey.ts';
 const COMMAND = 'src/cli/commands/erase.ts';
 const request = unit('logger/erasure-request');
 const origins = unit('bucket/erasure-sweep');
@@ -13,6 +14,7 @@ const command = unit('cli/commands/erase');
 const cleaner = unit('cleaner/erasure');
 const bucket = unit('bucket/erasure');
 const table = unit('export/erasure');
+const rows = unit('export/line-erasure');
 const logger = unit('logger/erasure');
 
 const FAULTS: Faults = {
@@ -209,6 +211,26 @@ const FAULTS: Faults = {
   'an erasure leaves the index of an origin': [SWEEP, 'id === undefined ||', 'true ||', origins],
   'an erasure takes the expired rows of other keys': [ROWS, 'offset >= partition.start && ', '', table],
   'an erasure leaves a key whose tombstone has gone': [ROWS, 'living.get(key) < 0', 'false', table],
+  'an export trusts a file that came after the erasure': [ROWS, '!known.has(name)', "before === ''", rows],
+  'an export that was overtaken leaves erased lines': [
+    'src/export/export.ts',
+    'await this.#erase(true);',
+    '',
+    rows,
+  ],
+  'an export removes lines that the bucket still has': [
+    'src/export/saved-log.ts',
+    'this.linesErasedBy(id) === undefined',
+    'false',
+    rows,
+  ],
+  'an erasure takes rows that the log still has': [SURVEY, 'row.offset >= end', 'row.offset > end', rows],
+  'an erasure takes offsets that a restore has undone': [
+    SURVEY,
+    'if (log.isUndone(file)) {',
+    'if (false) {',
+    rows,
+  ],
   'an erasure ignores a copy that is named later': [
     COMMAND,
     '{ ...state, pending, remaining }',

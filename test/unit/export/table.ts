@@ -60,3 +60,11 @@ export async function exportedLog(options = {}, memory = new MemoryBucket()) {
     },
   };
 }
+
+/** What the surveys of lines need. */
+export const targetOf = ({ memory, log, place }) => ({
+  stores: memory.stores,
+  source: `${URL}/${log.tables.committed.bucket.folder}`,
+  place,
+  onProgress() {},
+});
