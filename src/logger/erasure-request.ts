@@ -198,7 +198,7 @@ export function topicsAfter(
   const marks =
     last && { running: { request: id }, failed: {}, done: { isDone: true } }[outcomeOf(last, hasBucket)];
   const others = (last?.topics ?? [])
-    .filter(({ name }) => !named.some((topic) => topic.name === name))
+    .filter(({ name }) => !named.some((one) => one.name === name))
     .map((other) => (requested.includes(other) ? { ...other, ...marks } : other));
   return [...others, ...named.map((topic) => ({ ...topic, request: id }))].slice(-TOPICS_MAX);
 }

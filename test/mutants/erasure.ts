@@ -17,7 +17,28 @@ const table = unit('export/erasure');
 const rows = unit('export/line-erasure');
 const logger = unit('logger/erasure');
 
+const lines = unit('logger/erasure-lines');
+
 const FAULTS: Faults = {
+  'an erasure leaves expired lines in the first batch': [
+    'src/cleaner/overwriting.ts',
+    'from < start ||',
+    '',
+    lines,
+  ],
+  'an erasure of lines continues after another leader': [
+    'src/cleaner/erasure.ts',
+    ' || this.#open.epoch !== epoch',
+    '',
+    lines,
+  ],
+  'an erasure of lines trusts a leader that does not know it': [
+    REQUEST,
+    '!erasure.hasOverwrittenLines &&',
+    'false &&',
+    lines,
+  ],
+  'an erasure of trimmed records forgets the lines': [REQUEST, 'earlier?.lines &&', 'false &&', lines],
   'an erasure leaves a batch whole': [
     'src/cleaner/erasure.ts',
     'baseOffsetOf(first) < start',
@@ -88,8 +109,8 @@ const FAULTS: Faults = {
   ],
   'an erasure of pods.shop forgets that of pods.shop-2': [
     REQUEST,
-    'name !== topic.name',
-    '!name.startsWith(topic.name)',
+    'one.name === name',
+    'name.startsWith(one.name)',
     request,
   ],
   'an erasure takes the files of pods.shop-2 for pods.shop': [
@@ -166,7 +187,7 @@ const FAULTS: Faults = {
   ],
   'an erasure leaves deleted keys in the bucket': [
     'src/bucket/saver.ts',
-    'erasedTombstones(erasure, id) !== undefined',
+    'rewrittenBy(erasure, id) > 0',
     'false',
     bucket,
   ],

@@ -49,6 +49,23 @@ async function assertErased(log, scope = {}) {
   assert.deepEqual([await log.living(0), await log.living(1)], [['living'], ['order', 'order']]);
 }
 
+test('after a restore, an erasure of lines names the original folder, and cleans it once that is lost', async () => {
+  const first = await original();
+  const log = await erasedLog(
+    { restoreFrom: `${URL}/${folderOf(first)}`, nowMs: first.clock.ms + 1 },
+    first.memory,
+  );
+  await log.save();
+  await log.configure({ 'otlp.format': 'line' });
+  await log.eraser.beginLines({
+    lines: [{ topic: 'default', topicId: 'default', partition: 0, offsets: [0, 1] }],
+  });
+  assert.match((await log.finish()).join(), /--lost log-/);
+  await log.eraser.beginLines({ lines: [], ...lost(first) });
+  assert.deepEqual([await log.finish(), await log.copies()], [[], []]);
+  assert.deepEqual(await log.living(0), ['[erased]', '[erased]', 'living']);
+});
+
 for (const restores of [1, 2])
   test(`after ${restores} restores, a log erases in the lost folders, and other records stay readable`, async () => {
     const first = await original();

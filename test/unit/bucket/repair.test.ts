@@ -11,7 +11,7 @@ import { sweep } from '../../../src/bucket/sweep.ts';
 import { Cleaner, DEFAULT_SIZES } from '../../../src/cleaner/index.ts';
 import { LoggerError } from '../../../src/errors.ts';
 import { BODY_MAX_BYTES } from '../../../src/limits.ts';
-import { DEFAULT_PLACE, encodePack } from '../../../src/log/index.ts';
+import { DEFAULT_PLACE, encodePack, noteErasure } from '../../../src/log/index.ts';
 import { leaderIn, URL, valuesIn } from '../../support/bucket-leader.ts';
 import { MemoryBucket } from '../../support/memory-bucket.ts';
 
@@ -203,6 +203,26 @@ test('an earlier backup does not stand in for a compacted partition, whose delet
   assert.deepEqual((await saved.newest()).lost, [key]);
   await assert.rejects(bucket.read('default-0', { from: 0, to: 1 }, 1), { code: 'bucket-damaged' });
 });
+
+for (const remaining of [undefined, []])
+  test(`an earlier backup stands in for erased lines only after the sweep: ${remaining ? 'after' : 'before'}`, async () => {
+    const saved = await savedLog();
+    const { leader } = saved;
+    const topics = [{ name: 'default', at: 0, starts: {}, lines: { 'default-0': '' }, request: 1 }];
+    await leader.command(noteErasure('request', { id: 1, topics }));
+    if (remaining) await leader.command(noteErasure('progress', { id: 1, below: 1, remaining }));
+    for (const value of ['4', '5']) leader.append(value.padEnd(LARGE_BYTES));
+    const { key } = await leader.save();
+    saved.start();
+    await saved.drop();
+    saved.spoil(key, copyKeyOf(key));
+    const { bucket, round } = saved.start();
+    await round();
+    await round();
+    const read = bucket.read('default-0', { from: 0, to: 1 }, 1);
+    if (remaining) assert.ok((await read).length > 0);
+    else await assert.rejects(read, { code: 'bucket-damaged' });
+  });
 
 test('compaction repeats no record if the backup that stands in ends inside a merged batch', async () => {
   const saved = await savedLog(0);

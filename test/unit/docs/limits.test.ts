@@ -5,6 +5,7 @@ import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { BOUNDS } from '../../../src/api/bounds.ts';
 import { PRODUCER_EPOCH_MAX, SEQUENCE_MODULUS } from '../../../src/batch/batch.ts';
+import { LINE_ERASURE_LIMITS } from '../../../src/contract/index.ts';
 import { GROUP_RENEWAL_MS } from '../../../src/groups/coordinator.ts';
 import { GROUP_ABANDONED_MS } from '../../../src/groups/eviction.ts';
 import {
@@ -45,6 +46,7 @@ const rows = new Map(
 );
 
 const LIMITS = {
+  ERASED_LINES_MAX: LINE_ERASURE_LIMITS.lines,
   KAFKA_RECORDS_PER_BATCH_MAX,
   MESSAGE_MAX_BYTES,
   EXPANDED_MAX_BYTES,

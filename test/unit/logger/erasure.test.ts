@@ -40,7 +40,7 @@ test('the state names each logger that is not done, and why it cannot be reached
   const members = ['self', 'done', 'down', 'mute'];
   const { eraser } = await requested({ members, connected: ['done', 'mute', 'leaving'], call });
   const { remaining, ...state } = await eraser.state();
-  assert.deepEqual(state, { topic: 'default', below: [2], pending: ['leaving', 'self'] });
+  assert.deepEqual(state, { topic: 'default', below: [2], pending: ['leaving', 'self'], erasesLines: false });
   assert.match(remaining.join('\n'), /^down is down, .*\nmute does not answer$/);
 });
 
@@ -85,11 +85,16 @@ test('a volume is done only without old segments, index and quarantine, and a la
   assert.deepEqual(await after(eraserFor(parts, world)), [true, ['erased', 'log', 'quarantine-3']]);
 });
 
-test('the log remembers the last hundred topics', async () => {
+test('the log remembers the last thousand topics', async () => {
   const { eraser, log } = await requested();
-  for (let at = 0; at < 101; at += 1) await eraser.begin(`topic-${at}`, { deleted: true });
+  for (let at = 0; at < 1001; at += 200) {
+    const names = Array.from({ length: Math.min(200, 1001 - at) }, (_, one) => `topic-${at + one}`);
+    await eraser.beginLines({
+      lines: names.map((topic) => ({ topic, topicId: topic, partition: 0, offsets: [0] })),
+    });
+  }
   const { topics } = erasureIn(log.tables.committed);
-  assert.deepEqual([topics.length, topics[0].name], [100, 'topic-1']);
+  assert.deepEqual([topics.length, topics[0].name], [1000, 'topic-1']);
 });
 
 test('clients neither see the settings of an erasure, nor replace them', () => {

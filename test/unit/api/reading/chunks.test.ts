@@ -116,3 +116,14 @@ test('in a topic with large batches, the end of a page and its rows take one rea
   await chunks.lines(topic, at(0), 1);
   assert.equal(read.mock.callCount(), 1);
 });
+
+test('after an erasure, no reader gets what was kept from before', async (t) => {
+  const [topic, chunks] = [await topicOf(t, 1), new Chunks(BOUNDS)];
+  const read = t.mock.method(topic, 'read');
+  await chunks.events(topic, at(0));
+  await chunks.events(topic, at(0));
+  assert.equal(read.mock.callCount(), 1);
+  Object.defineProperty(topic, 'keysErasedBy', { value: 7 });
+  await chunks.events(topic, at(0));
+  assert.equal(read.mock.callCount(), 2);
+});

@@ -69,6 +69,8 @@ const ALLOWED: Readonly<Record<string, readonly [AccessRole, ...AccessRole[]]>> 
   'GET /api/v1/erasure': ['operate'],
   'GET /api/v1/erasure/plan': ['operate'],
   'POST /api/v1/erasure': ['operate'],
+  'POST /api/v1/erasure/lines': ['operate'],
+  'POST /api/v1/erasure/lines/plan': ['operate'],
 };
 
 test('the list of calls is complete', async (t) => {
