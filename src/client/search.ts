@@ -54,6 +54,8 @@ export interface SearchOptions extends Omit<FollowSearchOptions, 'onGap'> {
   readonly order?: SearchOrder | undefined;
   /** By when the records were stored, which is the default, or by the time of their events. */
   readonly sort?: SearchSort | undefined;
+  /** Also finds the records of pod states, which searches hide. */
+  readonly podStates?: boolean | undefined;
   /** Called with numbers of offsets, several times a second during a long search. */
   readonly onProgress?:
     | ((progress: { readonly searched: number; readonly total: number }) => void)
@@ -242,7 +244,7 @@ async function page(
   timeoutMs: number,
   onProgress: (progress: SearchProgress) => void = () => {},
 ): Promise<{ readonly value: Answer; readonly url: string }> {
-  const { limit, order, sort, cursor, fields, highlight, signal } = options;
+  const { limit, order, sort, cursor, fields, highlight, podStates, signal } = options;
   const call: Call<Answer> = {
     method: 'GET',
     path: pathOf(connection.settings.topicPath, '/search', options, {
@@ -252,6 +254,7 @@ async function page(
       cursor,
       fields,
       highlight,
+      podStates,
       progress: true,
       timeout: timeoutMs,
     }),

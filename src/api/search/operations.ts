@@ -112,6 +112,7 @@ export const SEARCH = {
     parameter('query', 'cursor', 'Continue an earlier search, with its order, `since` and `until`', TEXT),
     parameter('query', 'timeout', 'When to end with a cursor, such as 2s', { ...WAIT, default: '30s' }),
     ...FORMAT,
+    parameter('query', 'podStates', 'Also find the records of pod states, which searches hide', FLAG),
     parameter('query', 'progress', 'Report progress between the rows', FLAG),
     parameter('header', 'Last-Event-ID', 'An event stream continues at this cursor', TEXT),
   ],

@@ -37,6 +37,7 @@ export interface ParsedSearch extends Period {
   readonly partition?: number | undefined;
   /** Leaves out the records with an earlier log time. */
   readonly storedSinceMs?: number | undefined;
+  readonly seesPodStates?: boolean;
   readonly timeoutMs: number;
   /** See deadlines.ts. */
   readonly indexWaitMs?: number;
@@ -176,6 +177,7 @@ export function rowsRequestOf(request: FastifyRequest, scope: CursorScope, maxMs
       : { kind: 'rows', ...rows },
     isLive,
     hasSince: query.since !== undefined,
+    seesPodStates: flagOf('podStates', query.podStates),
     withProgress: flagOf('progress', query.progress),
     ...(cursor ?? { isBackward: !isLive && order !== 'oldest' }),
   };
@@ -186,7 +188,7 @@ export function rankingRequestOf(request: FastifyRequest, maxMs: number): Parsed
   const query = parametersOf(request, SEARCH);
   const name = query.lowest === undefined ? 'highest' : 'lowest';
   if (query[name] === undefined) return null;
-  const others = ['highest', 'order', 'sort', 'progress'] as const;
+  const others = ['highest', 'order', 'sort', 'progress', 'podStates'] as const;
   const other = others.find((one) => one !== name && query[one] !== undefined);
   if (other !== undefined) throw invalid(`${name} cannot be combined with ${other}`);
   if (wantsEvents(request.headers.accept)) throw invalid(`an event stream is in stored order: omit ${name}`);

@@ -119,6 +119,7 @@ export class SearchRun implements Disposable {
     this.#open = await this.#searches.open({
       caller: this.#scope.caller,
       isContinued: this.#parsed.isContinued,
+      seesPodStates: this.#parsed.seesPodStates,
       query,
       isBackward,
       output:

@@ -5,18 +5,16 @@ import { offsetsText } from '../../lib/spans.ts';
 import { grouped } from '../../lib/text.ts';
 
 const FILES_SHOWN = 5;
-const OUT_OF_REACH = [
-  "nodes' log files",
-  "the collector's state files",
+export const OUT_OF_REACH = [
   "loggers' output",
   "removed members' volumes",
   'snapshots',
   "a bucket's replicas and soft-deleted objects (Google keeps those for seven days by default)",
   'old versions in a Google bucket whose settings the keys may not read',
   'and other tables until their next export',
-].join(', ');
+];
 
-const counted = (count: number, noun: string): string => `${grouped(count)} ${noun}${count === 1 ? '' : 's'}`;
+export const counted = (count: number, noun: string): string => `${grouped(count)} ${noun}${count === 1 ? '' : 's'}`;
 
 const nameOf = ({ topic, partitions }: ErasurePlan, partition: number): string =>
   partitions.length > 1 ? `partition ${partition} of ${topic}` : topic;
@@ -53,6 +51,12 @@ export function effectsOf(plan: ErasurePlan): string[] {
         `erase any records of ${name} that tombstones below offset ${tombstonesBelow} have deleted, also in tables`,
       );
   }
+  return [...effects, ...backupEffectsOf(plan)];
+}
+
+/** What every new erasure deletes or leaves, whatever it erases. */
+export function backupEffectsOf(plan: Pick<ErasurePlan, 'backups' | 'remaining'>): string[] {
+  const effects: string[] = [];
   const [own, ...origins] = plan.backups;
   if (own)
     effects.push(
@@ -65,7 +69,7 @@ export function effectsOf(plan: ErasurePlan): string[] {
   return [...effects, 'delete all logs in quarantine', ...plan.remaining.map(leaving)];
 }
 
-const leaving = (copy: string): string => `leave a copy, and then fail: ${copy}`;
+export const leaving = (copy: string): string => `leave a copy, and then fail: ${copy}`;
 
 export function tableEffectsOf(table: string, { whole, partly, keyed, remaining }: TableSurvey): string[] {
   const listed = (keys: readonly string[], effect: (files: string) => string): string[] => [
@@ -101,6 +105,7 @@ export function resultOf({ topic, below }: ErasureState, plan: ErasurePlan | nul
   for (const { partition, expired } of partitions)
     if (plan && expired.length > 0)
       left.push(`the expired ${offsetsText(expired)} of ${nameOf(plan, partition)} in tables (see --from)`);
+  left.push("nodes' log files", "the collector's state files");
   const what = erased.join(' and ') || `the deleted records of ${topic}`;
-  return `erased ${what}. Not reached: ${[...left, OUT_OF_REACH].join(', ')}.`;
+  return `erased ${what}. Not reached: ${[...left, ...OUT_OF_REACH].join(', ')}.`;
 }

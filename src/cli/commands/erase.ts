@@ -1,18 +1,20 @@
 // dlog erase. The loggers do the work. This command shows their plan, requests it, waits for it, and cleans a table, which they do not know.
-import { setTimeout as sleep } from 'node:timers/promises';
+import { Option } from '@commander-js/extra-typings';
 import { ClientError, type ErasurePlan, type ErasureScope, type ErasureState } from '../../client/index.ts';
 import { notEmpty, wholeNumber } from '../../lib/option-values.ts';
 import { clusterOf, confirm, yesOption } from '../confirm.ts';
 import { type CommandContext, deadlineOf, type Given } from '../context.ts';
 import { examples, type OptionsOf, type Parent, runs } from '../definition.ts';
 import { CliError } from '../failures.ts';
-import { all, topic } from '../option-values.ts';
+import { all, listOf, moment, topic, utf8 } from '../option-values.ts';
 import { jsonLine, line } from '../output.ts';
 import { place } from './bucket.ts';
+import { awaitLines, eraseMatching, isEmptyQuery } from './erase-lines.ts';
 import { checkTable, eraseInTable } from './erase-table.ts';
 import { effectsOf, resultOf, tableEffectsOf } from './erase-text.ts';
+import { finished } from './erase-wait.ts';
+import { checkTimes, topicPattern } from './matching.ts';
 
-const POLL_MS = 500;
 const UNKNOWN_HINT = 'check the name and the cluster; add --deleted for a topic that was deleted long ago';
 
 const offset = wholeNumber(0, Number.MAX_SAFE_INTEGER - 1);
@@ -20,11 +22,28 @@ const offset = wholeNumber(0, Number.MAX_SAFE_INTEGER - 1);
 const eraseCommand = (dlog: Parent) =>
   dlog
     .command('erase')
-    .summary('remove the bytes of deleted records from every copy')
+    .summary('remove single lines or deleted records from every copy')
     .description(
-      'Permanently erases the bytes of a deleted topic, or of the records in a topic that were deleted by trims and tombstones. Also deletes all earlier backups and all quarantined logs. Prints its plan, waits for the erasure to finish, and fails if any copy remains. On a terminal, dlog asks for confirmation.',
+      'With --matching, permanently overwrites the collected lines that match a query with [erased]. With a topic, permanently erases the bytes of that deleted topic, or of its records that were deleted by trims and tombstones. Also deletes all earlier backups and all quarantined logs. Prints its plan, waits for the erasure to finish, and fails if any copy remains. On a terminal, dlog asks for confirmation.',
     )
     .argument('[topic]', 'the topic (default: only wait for the last erasure)', topic)
+    .addOption(
+      new Option('--matching <query>', 'erase the lines that match this query, as in dlog search')
+        .argParser(utf8)
+        .conflicts(['through', 'partition', 'from', 'deleted']),
+    )
+    .option(
+      '--containing-file <file>',
+      'with --matching, only lines that contain a line of this file, or of stdin for -; dlog does not send or print that text',
+      notEmpty,
+    )
+    .option('--since <time>', 'with --matching, only lines since this age, time or date (default: all)', moment)
+    .option('--until <time>', 'with --matching, only lines before this age, time or date', moment)
+    .option(
+      '--topic <name>',
+      "with --matching, a topic to search, or a prefix such as 'pods*'; repeatable (default: all topics)",
+      listOf(topicPattern),
+    )
     .option('--through <offset>', 'first delete the record at this offset and all earlier records', offset)
     .option(
       '--partition <n>',
@@ -50,7 +69,7 @@ const eraseCommand = (dlog: Parent) =>
     .addOption(yesOption())
     .addHelpText(
       'after',
-      examples('dlog erase pods.shop --through 48211', 'dlog topics delete orders && dlog erase orders'),
+      examples("dlog erase --matching 'namespace:=shop user:=4711'", "dlog erase --matching 'workload:=checkout' --since 2d --containing-file secret.txt", 'dlog erase pods.shop --through 48211', 'dlog topics delete orders && dlog erase orders'),
     );
 
 type Options = OptionsOf<typeof eraseCommand>;
@@ -58,8 +77,16 @@ type Options = OptionsOf<typeof eraseCommand>;
 export const addEraseCommand = (dlog: Parent): void =>
   runs(eraseCommand(dlog), { act: erase, roles: ['operate'], writes: true, check });
 
-const check = ({ options: { through, partition, from } }: Given<Options>): string | null =>
-  through === undefined && (partition ?? from) !== undefined ? '--partition and --from need --through' : null;
+function check(given: Given<Options>): string | null {
+  const { through, partition, from, matching, containingFile, since, until, topic: topics } = given.options;
+  if (through === undefined && (partition ?? from) !== undefined) return '--partition and --from need --through';
+  if (matching === undefined)
+    return (containingFile ?? since ?? until ?? topics) === undefined
+      ? null
+      : '--containing-file, --since, --until and --topic need --matching';
+  if (given.operands.length > 0) return '--matching takes one argument: put the query in quotes, and name topics with --topic';
+  return isEmptyQuery(matching) ? 'the query of --matching is empty, or has an empty phrase' : checkTimes(given);
+}
 
 const scopeOf = ({ through, partition, from, deleted, lost }: Options): ErasureScope => ({
   through,
@@ -73,8 +100,11 @@ const isNamed = (scope: ErasureScope): boolean => Object.values(scope).some((val
 
 async function erase(context: CommandContext<Options>, name?: string): Promise<void> {
   const { invocation, terminal } = context;
-  const { table } = invocation.options;
-  const { topic, plan, begun } = name === undefined ? await resume(context) : await begin(context, name);
+  const { table, matching } = invocation.options;
+  if (matching !== undefined) return await eraseMatching(context, matching);
+  const last = name === undefined ? await lastErasure(context) : null;
+  if (last?.erasesLines) return await awaitLines(context, last);
+  const { topic, plan, begun } = await (last ? resume(context, last) : begin(context, name as string));
   const state = await finished(context, begun);
   const remaining = [...state.remaining];
   if (table !== undefined) remaining.push(...(await eraseInTable(context, table, topic)));
@@ -132,10 +162,13 @@ async function planOf(context: CommandContext, topic: string, scope: ErasureScop
   }
 }
 
-async function resume(context: CommandContext<Options>): Promise<Begun> {
+async function lastErasure(context: CommandContext<Options>): Promise<ErasureState> {
+  if (isNamed(scopeOf(context.invocation.options))) throw new CliError('usage', '--through, --deleted and --lost need a topic');
+  return await context.client.erasure({ signal: deadlineOf(context) });
+}
+
+async function resume(context: CommandContext<Options>, begun: ErasureState): Promise<Begun> {
   const { options } = context.invocation;
-  if (isNamed(scopeOf(options))) throw new CliError('usage', '--through, --deleted and --lost need a topic');
-  const begun = await context.client.erasure({ signal: deadlineOf(context) });
   if (begun.topic === null) throw new CliError('usage', 'nothing was erased yet: name a topic');
   if (options.table !== undefined) {
     // The erasure was confirmed when it began, but perhaps not for this table.
@@ -143,19 +176,4 @@ async function resume(context: CommandContext<Options>): Promise<Begun> {
     if (effects.length > 0) await confirm(context, { where: await clusterOf(context), effects });
   }
   return { topic: begun.topic, plan: null, begun };
-}
-
-async function finished(context: CommandContext, begun: ErasureState): Promise<ErasureState> {
-  const { client, invocation, terminal } = context;
-  let state = begun;
-  for (let shown = ''; state.pending.length > 0; ) {
-    const text = `waiting for ${state.pending.join(', ')}`;
-    if (text !== shown && !invocation.json) terminal.note(text);
-    shown = text;
-    await sleep(POLL_MS, undefined, { signal: terminal.signal });
-    // A later erasure includes this one, but names its own topic.
-    const { pending, remaining } = await client.erasure({ signal: deadlineOf(context) });
-    state = { ...state, pending, remaining };
-  }
-  return state;
 }

@@ -79,25 +79,33 @@ export const searching = <Options extends MatchOptions>(
   searches: true,
   check: (given) => check(given) ?? checkTimes(given),
   async act(context) {
-    const { invocation, terminal } = context;
+    const { invocation } = context;
     const { since, until } = invocation.options;
     const { query, typed, selectsPods } = inClusters(queryOf(invocation), invocation.options.fromCluster);
     const topics = await topicsOf(context, selectsPods);
     const search = { ...context, typed, matches: { query, since, until, topics } };
-    try {
-      await act(search);
-    } catch (error) {
-      const position = error instanceof ClientError && error.code === 'invalid-query' && error.extra.position;
-      if (typeof position === 'number' && !invocation.json) {
-        terminal.note(`  ${query}`);
-        terminal.note(`  ${' '.repeat([...query.slice(0, position)].length)}^`);
-      }
-      throw error;
-    }
+    await showingQueryErrors(search, () => act(search));
   },
 });
 
-const checkTimes = ({
+/** Shows where the query is wrong, if `work` fails for that reason. */
+export async function showingQueryErrors<Result>(
+  { invocation, terminal, matches: { query } }: SearchContext,
+  work: () => Promise<Result>,
+): Promise<Result> {
+  try {
+    return await work();
+  } catch (error) {
+    const position = error instanceof ClientError && error.code === 'invalid-query' && error.extra.position;
+    if (typeof position === 'number' && !invocation.json) {
+      terminal.note(`  ${query}`);
+      terminal.note(`  ${' '.repeat([...query.slice(0, position)].length)}^`);
+    }
+    throw error;
+  }
+}
+
+export const checkTimes = ({
   options: { since = 0, until = Number.POSITIVE_INFINITY },
 }: Given<MatchOptions>): string | null =>
   until < since ? '--until is before --since: of two ages, --since takes the greater' : null;

@@ -209,6 +209,8 @@ export interface SearchRequest extends Period {
   readonly caller?: string | undefined;
   /** An earlier request has begun this search. */
   readonly isContinued?: boolean | undefined;
+  /** See scan/pod-states.ts. */
+  readonly seesPodStates?: boolean | undefined;
   readonly query: string;
   readonly output: Output;
   readonly isBackward: boolean;

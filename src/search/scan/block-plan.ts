@@ -47,7 +47,7 @@ export interface Searched {
   /** What the caller's recent searches have found. */
   readonly verdictsOf?: (query: Query) => Verdicts | undefined;
   readonly witness?: Witness;
-  /** Only for the list of trouble. */
+  /** For the list of trouble, and for rows with `podStates=true`. */
   readonly seesPodStates?: boolean;
 }
 

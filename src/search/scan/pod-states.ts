@@ -1,8 +1,9 @@
-// Hides the states of pods from all searches but the list of trouble. They are stored among the lines of their namespace, so they have
+// Hides the states of pods from searches that do not ask for them. They are stored among the lines of their namespace, so they have
 // the same rights, retention and erasure. A walk gives a sink records, rows of a block and streams of a summary: each has its test here.
 //
 // A compact line has the mark in a header, which its text cannot reach. In any other record, a member of the program's JSON can imitate
 // the mark. Such a record is hidden only if it holds nothing but a state, and the index cannot tell that.
+import { ERASED_TEXT } from '../../contract/erasure.ts';
 import { POD_STATE_LABEL } from '../../contract/pod-states.ts';
 import { compactField, type OpenBlock, sourceField } from '../blocks/block.ts';
 import { MISSING } from '../blocks/layout.ts';
@@ -20,8 +21,11 @@ const COMPACT_MARK = compactField(RESOURCE + LABEL);
 const WRAPPING_FIELD = /^(?:time|observedTime|severityNumber|service)$|^(?:attributes|resource|scope)\./;
 const LINE_FIELD = /^(?:level|msg|pod_state|since)$/;
 
-function isOnlyState({ text, wrapping, syntax, source, level, names, lineFrom, lineTo }: Entry): boolean {
+function isOnlyState(entry: Entry): boolean {
+  const { text, line, wrapping, syntax, source, level, names, lineFrom, lineTo } = entry;
   const own = names.slice(lineFrom, lineTo);
+  if (line === ERASED_TEXT && wrapping === 'otlp' && source?.names.stream === 'event')
+    return text.startsWith('{') && names.every((name) => name === 'message' || WRAPPING_FIELD.test(name));
   return (
     text.startsWith('{') &&
     wrapping === 'otlp' &&

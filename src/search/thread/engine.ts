@@ -165,6 +165,7 @@ export class Engine implements EngineCalls {
     const query = named(share?.testedWith(own) ?? own, `search ${request.query}`);
     const verdictsOf = remembered((one: Query) => this.#verdicts.of(request.caller ?? '', one));
     const doubts = new Doubts(request);
+    const { seesPodStates = false } = request;
     const partitions: WalkParts[] = [];
     if (request.ranges.some(({ low, partition }) => low < partition.localFirst))
       await this.#archive?.listed();
@@ -176,7 +177,7 @@ export class Engine implements EngineCalls {
       const { partition } = range;
       const local = await this.#indexes.forSearch(partition, reader);
       const index = this.#searchedIndexOf(partition, local);
-      partitions.push({ request, query, range, reader, index, verdictsOf, witness: doubts });
+      partitions.push({ request, query, range, reader, index, verdictsOf, witness: doubts, seesPodStates });
     }
     const readers = partitions.map(({ reader }) => reader);
     const isBehind = await isIndexBehind(request, partitions, this.#unindexedRows);

@@ -1,0 +1,154 @@
+// dlog erase --matching. It finds the lines, sends their offsets to the loggers, waits for the erasure, and reads the lines back.
+import { ClientError, type ErasureState } from '../../client/index.ts';
+import type { PartitionLines } from '../../contract/erasure.ts';
+import type { TopicInfo } from '../../contract/index.ts';
+import { clusterOf, confirm } from '../confirm.ts';
+import { type CommandContext, deadlineOf } from '../context.ts';
+import { CliError } from '../failures.ts';
+import { jsonLine, line } from '../output.ts';
+import { countsOf, inSourceText, lineEffectsOf, lineResultOf, notReachedOf, sampleText } from './erase-lines-text.ts';
+import { readBack } from './erase-read-back.ts';
+import { type Found, findLines, topicsNow } from './erase-search.ts';
+import { type Contains, readSecret } from './erase-secret.ts';
+import { eraseLinesInTable, linesInTable } from './erase-table.ts';
+import { counted, tableEffectsOf } from './erase-text.ts';
+import { finished } from './erase-wait.ts';
+import { noteHints, type SearchContext, showingQueryErrors } from './matching.ts';
+
+interface Options {
+  readonly since?: number;
+  readonly until?: number;
+  readonly topic?: string[];
+  readonly containingFile?: string;
+  readonly table?: string;
+  readonly lost?: string[];
+  readonly yes?: true;
+}
+
+/** An unset shell variable leaves such a query, or an empty phrase in it, which every line matches. */
+export const isEmptyQuery = (query: string): boolean =>
+  /^[\s\p{Cf}"'()/+-]*$/u.test(query) || /(?:^|[\s(:+])"\s*"(?=$|[\s)])/.test(query);
+
+export async function eraseMatching(given: CommandContext<Options>, query: string): Promise<void> {
+  const { client, invocation, terminal } = given;
+  const { since, until, topic: topics = ['*'], containingFile, table, lost } = invocation.options;
+  const contains = containingFile === undefined ? undefined : await readSecret(containingFile, query, terminal);
+  const context = { ...given, typed: { text: query, at: 0 }, matches: { query, since, until, topics } };
+  await lastErasure(context);
+  const known = await topicsNow(context);
+  const found = await showingQueryErrors(context, () => findLines(context, known, contains));
+  const inTable = await addTableLines(context, found, known, contains);
+  const lines = found.lines.list();
+  const request = { lines, ...(lost && { lost }) };
+  const plan = await ofLeader(client.lineErasurePlan(request, { signal: deadlineOf(context) }));
+  const effects = [...lineEffectsOf(lines, plan), ...inTable];
+  if (found.inSource > 0 && effects.length > 0)
+    effects.push(`leave a copy, and then fail: ${inSourceText(found.inSource)}`);
+  if (!invocation.json) noteFound(context, found);
+  if (effects.length > 0) await confirm(context, { where: await clusterOf(context), effects });
+  const sends = lines.length > 0 || !plan.isRepeat;
+  const begun = await (sends
+    ? ofLeader(client.eraseLines(request, { signal: deadlineOf(context) }))
+    : lastErasure(context));
+  // Without a match, this may be the second run of a command that was interrupted.
+  const isOurs = sends || begun.erasesLines === true;
+  const state = isOurs ? knowingLines(await finished(context, begun)) : { ...begun, pending: [], remaining: [] };
+  const hasWorked = effects.length > 0 || (isOurs && begun.pending.length > 0);
+  const remaining = [...state.remaining];
+  if (table !== undefined && hasWorked) remaining.push(...(await eraseLinesInTable(context, table, lines)));
+  remaining.push(...(await copiesInLog(context, lines, found, contains)));
+  const notReached = notReachedOf(found.pods);
+  if (invocation.json) terminal.out(jsonLine({ ...state, remaining, ...dataOf(found, lines), notReached }));
+  if (remaining.length > 0) throw new CliError('copies-remain', remaining.join('; '));
+  if (invocation.json) return;
+  terminal.out(line(hasWorked ? lineResultOf(found.lines.size, notReached) : 'nothing was changed'));
+}
+
+/** For dlog erase without arguments. It does not know the lines, so it can neither read them back nor find them in a table. */
+export async function awaitLines(context: CommandContext<Options>, begun: ErasureState): Promise<void> {
+  const { invocation, terminal } = context;
+  if (invocation.options.table !== undefined)
+    throw new CliError('usage', 'the last erasure is one of single lines', {
+      hint: 'to clean a table, run that command again with its --matching and with --table',
+    });
+  const state = knowingLines(await finished(context, begun));
+  if (invocation.json) terminal.out(jsonLine(state));
+  if (state.remaining.length > 0) throw new CliError('copies-remain', state.remaining.join('; '));
+  if (!invocation.json) terminal.out(line(lineResultOf(0, notReachedOf(new Map()))));
+}
+
+const tooOld = (): CliError =>
+  new CliError('version-too-old', 'the leader runs a version that cannot erase single lines', {
+    hint: 'upgrade all loggers, and run this command again',
+  });
+
+/** An earlier version reports success without having overwritten any line. */
+function knowingLines(state: ErasureState): ErasureState {
+  if (state.erasesLines === undefined) throw tooOld();
+  return state;
+}
+
+const lastErasure = async (context: CommandContext): Promise<ErasureState> =>
+  knowingLines(await context.client.erasure({ signal: deadlineOf(context) }));
+
+async function ofLeader<Answer>(call: Promise<Answer>): Promise<Answer> {
+  try {
+    return await call;
+  } catch (error) {
+    if (!(error instanceof ClientError)) throw error;
+    if (error.code === 'not-found') throw tooOld();
+    if (error.code === 'invalid-request')
+      throw new CliError('usage', error.message, { hint: 'see dlog erase --help' });
+    throw error;
+  }
+}
+
+/** Returns the effects on the table. */
+async function addTableLines(
+  context: SearchContext<Options>,
+  found: Found,
+  [defaultTopic]: readonly TopicInfo[],
+  contains: Contains | undefined,
+): Promise<string[]> {
+  const { table } = context.invocation.options;
+  if (table === undefined) return [];
+  const { query, since: sinceMs, until: untilMs, topics = [] } = context.matches;
+  const { lines, survey } = await linesInTable(context, table, { query, sinceMs, untilMs, topics, contains });
+  for (const one of lines) {
+    // The names of a table's files do not have the id of the default topic.
+    const topicId = one.topicId === 'default' ? (defaultTopic?.id ?? one.topicId) : one.topicId;
+    for (const offset of one.offsets) found.lines.add({ ...one, topicId }, offset);
+  }
+  return tableEffectsOf(table, survey);
+}
+
+function noteFound(context: SearchContext<Options>, { lines, samples, hints }: Found): void {
+  const { terminal, matches } = context;
+  if (lines.size === 0) terminal.note(`dlog: nothing matches in the topics ${matches.topics?.join(', ')}`);
+  else terminal.note(`Found ${counted(lines.size, 'line')}${samples.length > 0 ? ', such as:' : '.'}`);
+  for (const sample of samples) terminal.note(sampleText(sample));
+  noteHints(context, [...hints.values()]);
+}
+
+async function copiesInLog(
+  context: SearchContext<Options>,
+  lines: readonly PartitionLines[],
+  found: Found,
+  contains: Contains | undefined,
+): Promise<string[]> {
+  const topics = lines.length > 0 ? await topicsNow(context) : [];
+  const { unerased, inSource } = await readBack(context, lines, topics, contains);
+  const kept = found.inSource + inSource;
+  return [
+    ...Array.from(unerased, ([topic, count]) => `${counted(count, 'line')} of ${topic} can still be read`),
+    ...(kept > 0 ? [inSourceText(kept)] : []),
+  ];
+}
+
+const dataOf = ({ lines: { size }, samples, pods, hints }: Found, lines: readonly PartitionLines[]) => ({
+  lines: size,
+  topics: countsOf(lines),
+  samples,
+  pods: Array.from(pods, ([pod, node]) => ({ pod, node })),
+  hints: [...hints.values()],
+});
