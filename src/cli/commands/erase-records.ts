@@ -39,7 +39,7 @@ export function isErased({ value, headers }: ReadRecord): boolean {
     return others.every(({ key, value }) => key === 'otlp.fields' && isBare(membersOf(textOf(value))));
   // The value of a compact line is the program's own JSON.
   const members = headers.length === 0 ? membersOf(text) : null;
-  return isBare(members) && Object.values(members ?? {}).includes(ERASED_TEXT);
+  return isBare(members) && members?.message === ERASED_TEXT;
 }
 
 /** `source` if the secret is only in what an erasure keeps. Null if the record does not have it. */
