@@ -197,7 +197,7 @@ go to stderr. With \`--json\`, each line of output is one JSON object:
 ## Commands that cannot be undone
 
 These commands first check their arguments, and then print the name of the cluster and what they are about to do on stderr. They continue only if you pass \`--yes\`, or confirm on a terminal. If stdin or stderr is not a terminal, as under \`kubectl exec\`, they fail with \`not-confirmed\` instead of asking.
-With \`--json\`, they describe their effects only in that question or error. For \`erase\` and \`topics trim\`, see [the runbook for a leaked secret](../how-to/runbooks/leaked-secret.md).
+With \`--json\`, they describe their effects only in that question or error. For \`erase\` and \`topics trim\`, see [Erasure](erasure.md).
 
 | command | result with a wrong argument | result when run a second time |
 | --- | --- | --- |

@@ -182,7 +182,7 @@ export const HINTS: Readonly<Record<FailureCode, string>> = {
   'backup-unfinished':
     'dlog health says what is wrong with the bucket; a large backup needs a longer --timeout',
   'no-bucket': 'set DLOG_BUCKET_URL: docs/how-to/retention.md',
-  'copies-remain': 'see docs/how-to/runbooks/leaked-secret.md',
+  'copies-remain': 'see docs/reference/erasure.md#if-a-copy-remains',
   'bucket-failed': 'check the URL and the AWS_* variables: docs/how-to/retention.md',
   'bucket-damaged': 'see docs/how-to/runbooks/bucket-damaged.md',
   'access-unavailable':

@@ -27,6 +27,8 @@ export function lineEffectsOf(lines: readonly PartitionLines[], plan: LineErasur
   return [...effects, ...backupEffectsOf(plan)];
 }
 
+export const rowsEffectOf = (table: string): string => `remove the rows of all erased lines from ${table}`;
+
 export function notReachedOf(pods: Found['pods']): string[] {
   const named = [...pods].slice(0, PODS_SHOWN).map(([pod, node]) => (node ? `${pod} on ${node}` : pod));
   const more = pods.size > PODS_SHOWN ? ' and others' : '';

@@ -1,12 +1,19 @@
 // dlog erase --matching. It finds the lines, sends their offsets to the loggers, waits for the erasure, and reads the lines back.
 import { ClientError, type ErasureState } from '../../client/index.ts';
 import type { PartitionLines } from '../../contract/erasure.ts';
-import type { TopicInfo } from '../../contract/index.ts';
 import { clusterOf, confirm } from '../confirm.ts';
 import { type CommandContext, deadlineOf } from '../context.ts';
 import { CliError } from '../failures.ts';
 import { jsonLine, line } from '../output.ts';
-import { countsOf, inSourceText, lineEffectsOf, lineResultOf, notReachedOf, sampleText } from './erase-lines-text.ts';
+import {
+  countsOf,
+  inSourceText,
+  lineEffectsOf,
+  lineResultOf,
+  notReachedOf,
+  rowsEffectOf,
+  sampleText,
+} from './erase-lines-text.ts';
 import { readBack } from './erase-read-back.ts';
 import { type Found, findLines, topicsNow } from './erase-search.ts';
 import { type Contains, readSecret } from './erase-secret.ts';
@@ -32,12 +39,12 @@ export const isEmptyQuery = (query: string): boolean =>
 export async function eraseMatching(given: CommandContext<Options>, query: string): Promise<void> {
   const { client, invocation, terminal } = given;
   const { since, until, topic: topics = ['*'], containingFile, table, lost } = invocation.options;
-  const contains = containingFile === undefined ? undefined : await readSecret(containingFile, query, terminal);
+  const contains =
+    containingFile === undefined ? undefined : await readSecret(containingFile, query, terminal);
   const context = { ...given, typed: { text: query, at: 0 }, matches: { query, since, until, topics } };
   await lastErasure(context);
-  const known = await topicsNow(context);
-  const found = await showingQueryErrors(context, () => findLines(context, known, contains));
-  const inTable = await addTableLines(context, found, known, contains);
+  const found = await showingQueryErrors(context, () => findLines(context, contains));
+  const inTable = await addTableLines(context, found, contains);
   const lines = found.lines.list();
   const request = { lines, ...(lost && { lost }) };
   const plan = await ofLeader(client.lineErasurePlan(request, { signal: deadlineOf(context) }));
@@ -52,28 +59,37 @@ export async function eraseMatching(given: CommandContext<Options>, query: strin
     : lastErasure(context));
   // Without a match, this may be the second run of a command that was interrupted.
   const isOurs = sends || begun.erasesLines === true;
-  const state = isOurs ? knowingLines(await finished(context, begun)) : { ...begun, pending: [], remaining: [] };
+  const state = isOurs
+    ? knowingLines(await finished(context, begun))
+    : { ...begun, pending: [], remaining: [] };
   const hasWorked = effects.length > 0 || (isOurs && begun.pending.length > 0);
   const remaining = [...state.remaining];
-  if (table !== undefined && hasWorked) remaining.push(...(await eraseLinesInTable(context, table, lines)));
+  if (table !== undefined && (isOurs || hasWorked))
+    remaining.push(...(await eraseLinesInTable(context, table, lines)));
   remaining.push(...(await copiesInLog(context, lines, found, contains)));
   const notReached = notReachedOf(found.pods);
   if (invocation.json) terminal.out(jsonLine({ ...state, remaining, ...dataOf(found, lines), notReached }));
   if (remaining.length > 0) throw new CliError('copies-remain', remaining.join('; '));
   if (invocation.json) return;
-  terminal.out(line(hasWorked ? lineResultOf(found.lines.size, notReached) : 'nothing was changed'));
+  const unchanged = `nothing was changed${isOurs ? '; the last erasure of lines has finished' : ''}`;
+  terminal.out(line(hasWorked ? lineResultOf(found.lines.size, notReached) : unchanged));
 }
 
-/** For dlog erase without arguments. It does not know the lines, so it can neither read them back nor find them in a table. */
+/** For dlog erase without arguments. It does not know the lines, so it cannot read them back. */
 export async function awaitLines(context: CommandContext<Options>, begun: ErasureState): Promise<void> {
   const { invocation, terminal } = context;
-  if (invocation.options.table !== undefined)
-    throw new CliError('usage', 'the last erasure is one of single lines', {
-      hint: 'to clean a table, run that command again with its --matching and with --table',
-    });
+  const { table } = invocation.options;
+  if (table !== undefined) {
+    // A search of no topics only checks the table.
+    const { survey } = await linesInTable(context, table, { query: '', topics: [] });
+    const effects = [rowsEffectOf(table), ...tableEffectsOf(table, survey)];
+    await confirm(context, { where: await clusterOf(context), effects });
+  }
   const state = knowingLines(await finished(context, begun));
-  if (invocation.json) terminal.out(jsonLine(state));
-  if (state.remaining.length > 0) throw new CliError('copies-remain', state.remaining.join('; '));
+  const remaining = [...state.remaining];
+  if (table !== undefined) remaining.push(...(await eraseLinesInTable(context, table, [])));
+  if (invocation.json) terminal.out(jsonLine({ ...state, remaining }));
+  if (remaining.length > 0) throw new CliError('copies-remain', remaining.join('; '));
   if (!invocation.json) terminal.out(line(lineResultOf(0, notReachedOf(new Map()))));
 }
 
@@ -107,19 +123,14 @@ async function ofLeader<Answer>(call: Promise<Answer>): Promise<Answer> {
 async function addTableLines(
   context: SearchContext<Options>,
   found: Found,
-  [defaultTopic]: readonly TopicInfo[],
   contains: Contains | undefined,
 ): Promise<string[]> {
   const { table } = context.invocation.options;
   if (table === undefined) return [];
   const { query, since: sinceMs, until: untilMs, topics = [] } = context.matches;
   const { lines, survey } = await linesInTable(context, table, { query, sinceMs, untilMs, topics, contains });
-  for (const one of lines) {
-    // The names of a table's files do not have the id of the default topic.
-    const topicId = one.topicId === 'default' ? (defaultTopic?.id ?? one.topicId) : one.topicId;
-    for (const offset of one.offsets) found.lines.add({ ...one, topicId }, offset);
-  }
-  return tableEffectsOf(table, survey);
+  for (const one of lines) for (const offset of one.offsets) found.lines.add(one, offset);
+  return [...(found.lines.size > 0 ? [rowsEffectOf(table)] : []), ...tableEffectsOf(table, survey)];
 }
 
 function noteFound(context: SearchContext<Options>, { lines, samples, hints }: Found): void {

@@ -55,7 +55,11 @@ export async function readBack(
   return result;
 }
 
-async function* recordsAt(run: number[], client: LogClient, context: CommandContext): AsyncGenerator<ReadRecord> {
+async function* recordsAt(
+  run: number[],
+  client: LogClient,
+  context: CommandContext,
+): AsyncGenerator<ReadRecord> {
   const wanted = new Set(run);
   const last = run.at(-1) as number;
   for (let offset = run[0] as number; offset <= last; )

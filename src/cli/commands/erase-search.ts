@@ -81,7 +81,6 @@ export class LineSet {
 const incomplete = (why: string): CliError =>
   new CliError('not-in-time', `nothing was changed: ${why}`, { hint: 'run the command again' });
 
-/** The default topic comes first. */
 export async function topicsNow(context: SearchContext): Promise<readonly TopicInfo[]> {
   const onPartial = (): never => {
     throw incomplete('Kubernetes has not yet decided which topics you may read');
@@ -89,12 +88,9 @@ export async function topicsNow(context: SearchContext): Promise<readonly TopicI
   return await context.client.topics({ onPartial, signal: deadlineOf(context) });
 }
 
-/** `topics` were listed before this call, so an offset is never given the id of a later topic. */
-export async function findLines(
-  context: SearchContext,
-  topics: readonly TopicInfo[],
-  contains: Contains | undefined,
-): Promise<Found> {
+export async function findLines(context: SearchContext, contains: Contains | undefined): Promise<Found> {
+  // Before the search and again after it, so that an offset is never given the id of another topic with that name.
+  const topics = await topicsNow(context);
   await requireReadable(context, topics);
   if (contains === undefined) await requireFew(context);
   const byName = new Map(topics.map((topic) => [topic.name, topic]));
@@ -137,7 +133,14 @@ function take(found: Found, record: FoundRecord, info: TopicInfo | undefined, co
   if (found.samples.length === SAMPLES) return;
   const text = record.line ?? (typeof record.value === 'string' ? record.value : record.message);
   const line = contains ? {} : { line: text.slice(0, SAMPLE_CHARS).toWellFormed() };
-  found.samples.push({ topic, partition, offset, time: timeMs, source: pod || shown(source.service ?? ''), ...line });
+  found.samples.push({
+    topic,
+    partition,
+    offset,
+    time: timeMs,
+    source: pod || shown(source.service ?? ''),
+    ...line,
+  });
 }
 
 /** A prefix silently leaves out the topics that the caller may not read, but a name is refused. Whoever may erase can list them all. */

@@ -37,7 +37,10 @@ async function bytesOf(file: string, { input, isKeyboard, signal }: Terminal): P
   const chunks: Buffer[] = [];
   let sizeBytes = 0;
   try {
-    for await (const chunk of addAbortSignal(signal, file === '-' ? (input as Readable) : createReadStream(file))) {
+    for await (const chunk of addAbortSignal(
+      signal,
+      file === '-' ? (input as Readable) : createReadStream(file),
+    )) {
       chunks.push(chunk);
       sizeBytes += chunk.length;
       if (sizeBytes > BYTES_MAX) break;
@@ -45,9 +48,13 @@ async function bytesOf(file: string, { input, isKeyboard, signal }: Terminal): P
   } catch (error) {
     signal.throwIfAborted();
     // The error's message has the name, which may be the secret itself by mistake.
-    throw new CliError('file-error', `--containing-file cannot be read: ${(error as NodeJS.ErrnoException).code}`, {
-      hint: 'give the name of a file that holds the text, or - for stdin',
-    });
+    throw new CliError(
+      'file-error',
+      `--containing-file cannot be read: ${(error as NodeJS.ErrnoException).code}`,
+      {
+        hint: 'give the name of a file that holds the text, or - for stdin',
+      },
+    );
   }
   if (sizeBytes > BYTES_MAX)
     throw refusal(`has more than ${BYTES_MAX / 1024} KiB`, 'put only the text to erase into the file');

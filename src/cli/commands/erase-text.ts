@@ -14,7 +14,8 @@ export const OUT_OF_REACH = [
   'and other tables until their next export',
 ];
 
-export const counted = (count: number, noun: string): string => `${grouped(count)} ${noun}${count === 1 ? '' : 's'}`;
+export const counted = (count: number, noun: string): string =>
+  `${grouped(count)} ${noun}${count === 1 ? '' : 's'}`;
 
 const nameOf = ({ topic, partitions }: ErasurePlan, partition: number): string =>
   partitions.length > 1 ? `partition ${partition} of ${topic}` : topic;

@@ -15,7 +15,11 @@ export async function finished(context: CommandContext, begun: ErasureState): Pr
     shown = text;
     await sleep(POLL_MS, undefined, { signal: terminal.signal });
     // A later erasure includes this one, but names its own topic.
-    state = { ...(await client.erasure({ signal: deadlineOf(context) })), topic: begun.topic, below: begun.below };
+    state = {
+      ...(await client.erasure({ signal: deadlineOf(context) })),
+      topic: begun.topic,
+      below: begun.below,
+    };
   }
   return state;
 }

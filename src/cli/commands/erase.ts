@@ -37,7 +37,11 @@ const eraseCommand = (dlog: Parent) =>
       'with --matching, only lines that contain a line of this file, or of stdin for -; dlog does not send or print that text',
       notEmpty,
     )
-    .option('--since <time>', 'with --matching, only lines since this age, time or date (default: all)', moment)
+    .option(
+      '--since <time>',
+      'with --matching, only lines since this age, time or date (default: all)',
+      moment,
+    )
     .option('--until <time>', 'with --matching, only lines before this age, time or date', moment)
     .option(
       '--topic <name>',
@@ -69,7 +73,12 @@ const eraseCommand = (dlog: Parent) =>
     .addOption(yesOption())
     .addHelpText(
       'after',
-      examples("dlog erase --matching 'namespace:=shop user:=4711'", "dlog erase --matching 'workload:=checkout' --since 2d --containing-file secret.txt", 'dlog erase pods.shop --through 48211', 'dlog topics delete orders && dlog erase orders'),
+      examples(
+        "dlog erase --matching 'namespace:=shop user:=4711'",
+        "dlog erase --matching 'workload:=checkout' --since 2d --containing-file secret.txt",
+        'dlog erase pods.shop --through 48211',
+        'dlog topics delete orders && dlog erase orders',
+      ),
     );
 
 type Options = OptionsOf<typeof eraseCommand>;
@@ -79,13 +88,17 @@ export const addEraseCommand = (dlog: Parent): void =>
 
 function check(given: Given<Options>): string | null {
   const { through, partition, from, matching, containingFile, since, until, topic: topics } = given.options;
-  if (through === undefined && (partition ?? from) !== undefined) return '--partition and --from need --through';
+  if (through === undefined && (partition ?? from) !== undefined)
+    return '--partition and --from need --through';
   if (matching === undefined)
     return (containingFile ?? since ?? until ?? topics) === undefined
       ? null
       : '--containing-file, --since, --until and --topic need --matching';
-  if (given.operands.length > 0) return '--matching takes one argument: put the query in quotes, and name topics with --topic';
-  return isEmptyQuery(matching) ? 'the query of --matching is empty, or has an empty phrase' : checkTimes(given);
+  if (given.operands.length > 0)
+    return '--matching takes one argument: put the query in quotes, and name topics with --topic';
+  return isEmptyQuery(matching)
+    ? 'the query of --matching is empty, or has an empty phrase'
+    : checkTimes(given);
 }
 
 const scopeOf = ({ through, partition, from, deleted, lost }: Options): ErasureScope => ({
@@ -163,7 +176,8 @@ async function planOf(context: CommandContext, topic: string, scope: ErasureScop
 }
 
 async function lastErasure(context: CommandContext<Options>): Promise<ErasureState> {
-  if (isNamed(scopeOf(context.invocation.options))) throw new CliError('usage', '--through, --deleted and --lost need a topic');
+  if (isNamed(scopeOf(context.invocation.options)))
+    throw new CliError('usage', '--through, --deleted and --lost need a topic');
   return await context.client.erasure({ signal: deadlineOf(context) });
 }
 

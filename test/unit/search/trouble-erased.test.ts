@@ -9,13 +9,23 @@ function erasing(story, state) {
 }
 
 test('an erased state lists no trouble', async () => {
-  const stuck = () => app().is(20 * MINUTE, 'waiting');
+  const stuck = () =>
+    app()
+      .writes(HOUR, 'started')
+      .is(20 * MINUTE, 'waiting');
   assert.equal((await rowsOf(stuck())).length, 1);
   assert.deepEqual(await rowsOf(erasing(stuck(), 'waiting')), []);
 });
 
 test('a pod whose recovery was erased counts as stuck only while its last state holds', async () => {
-  const recovered = (ago) => erasing(app().is(ago, 'waiting').is(ago - MINUTE, 'ready'), 'ready');
+  const recovered = (ago) =>
+    erasing(
+      app()
+        .writes(30, 'working')
+        .is(ago, 'waiting')
+        .is(ago - MINUTE, 'ready'),
+      'ready',
+    );
   assert.equal((await rowsOf(recovered(20 * MINUTE))).length, 1);
   assert.deepEqual(await rowsOf(recovered(HOUR + 6 * MINUTE)), []);
 });

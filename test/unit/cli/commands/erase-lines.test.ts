@@ -15,51 +15,82 @@ import { runInProcess } from '../../../support/cli-in-process.ts';
 import { podOf } from '../../../support/collected-lines.ts';
 import { collectedRequest } from '../../../support/ingest.ts';
 import { PODS_SETTINGS, sendLines } from '../../../support/namespaces.ts';
+import { appendTo } from '../../../support/service.ts';
 
 const IDLE = { topic: null, below: [], pending: [], remaining: [], erasesLines: false };
 const DONE = { ...IDLE, erasesLines: true };
 const OLD = { topic: 'pods.shop', below: [0], pending: [], remaining: [] };
 
+async function relayed(answer) {
+  const headers = [...answer.headers].filter(([name]) => /^(log-|content-type)/.test(name));
+  return { status: answer.status, headers: Object.fromEntries(headers), text: await answer.text() };
+}
+
 /** `states` answer the requests for /erasure in turn, and the last one stays. `change` may replace any answer. */
 async function loggers(t, options = {}) {
-  const { url, service } = await startApi(t, options);
+  const { url, service } = await startApi(t, {
+    limits: { bodyBytes: 2 ** 17, recordBytes: 2 ** 16 },
+    ...options,
+  });
   await service.topics.create('pods', { settings: PODS_SETTINGS });
-  const world = { url, service, states: [IDLE], begun: DONE, plan: {}, overwrites: true, requests: [], sent: [] };
+  const world = {
+    url,
+    service,
+    states: [IDLE],
+    begun: DONE,
+    plan: {},
+    overwrites: true,
+    requests: [],
+    sent: [],
+  };
   const isSent = (topic, offset) =>
-    world.sent.flatMap(({ lines }) => lines).some((one) => one.topic === topic && one.offsets.includes(offset));
+    world.sent
+      .flatMap(({ lines }) => lines)
+      .some((one) => one.topic === topic && one.offsets.includes(offset));
   async function answerTo(path, body, authorization) {
-    if (path === '/api/v1/erasure') return { json: world.states.length > 1 ? world.states.shift() : world.states[0] };
+    if (path === '/api/v1/erasure')
+      return { json: world.states.length > 1 ? world.states.shift() : world.states[0] };
     if (path === '/api/v1/erasure/lines/plan') {
       const isRepeat = JSON.parse(body).lines.length === 0;
       const backups = [{ url: 's3://b/own', count: 3 }];
       return { json: { isRepeat, forgottenLines: 0, backups, remaining: [], ...world.plan } };
     }
     if (path === '/api/v1/erasure/lines') return world.sent.push(JSON.parse(body)) && { json: world.begun };
-    const answer = await fetch(url + path, { headers: authorization ? { authorization } : {} });
+    const answer = await relayed(
+      await fetch(url + path, { headers: authorization ? { authorization } : {} }),
+    );
     const [, topic] = /topics\/([^/]+)\/log/.exec(path) ?? [];
-    const text = (await answer.text()).replace(/^\{"offset":(\d+).*$/gm, (row, offset) =>
+    const text = answer.text.replace(/^\{"offset":(\d+).*$/gm, (row, offset) =>
       world.overwrites && isSent(topic, Number(offset))
-        ? JSON.stringify({ ...JSON.parse(row), value: '[erased]', headers: JSON.parse(row).headers?.slice(0, 2) })
+        ? JSON.stringify({
+            ...JSON.parse(row),
+            value: '[erased]',
+            headers: JSON.parse(row).headers?.slice(0, 2),
+          })
         : row,
     );
-    const headers = [...answer.headers].filter(([name]) => /^(log-|content-type)/.test(name));
-    return { status: answer.status, headers: Object.fromEntries(headers), text };
+    return { ...answer, text };
   }
   const proxy = createServer(async (request, response) => {
     const body = await textOf(request);
     world.requests.push(`${decodeURIComponent(request.url)} ${body}`);
     const answer = await answerTo(request.url, body, request.headers.authorization);
     const { status = 200, headers, json, text } = (await world.change?.(request.url, answer)) ?? answer;
-    response.writeHead(status, headers ?? { 'content-type': 'application/json' }).end(text ?? JSON.stringify(json));
+    response
+      .writeHead(status, headers ?? { 'content-type': 'application/json' })
+      .end(text ?? JSON.stringify(json));
   }).listen(0, '127.0.0.1');
   await once(proxy, 'listening');
   t.after(() => proxy.close().closeAllConnections());
   world.dlog = async (args, confirm = async () => true) => {
-    const ran = runInProcess(['erase', ...args, '--url', `http://127.0.0.1:${proxy.address().port}`], { confirm });
+    const ran = runInProcess(['erase', ...args, '--url', `http://127.0.0.1:${proxy.address().port}`], {
+      confirm,
+    });
     const error = await ran.done;
     return { error, output: ran.output, notes: ran.notes.join('\n') };
   };
-  world.offsets = () => world.sent.flatMap(({ lines }) => lines.map(({ topic, offsets }) => [topic, offsets]));
+  world.offsets = () =>
+    world.sent.flatMap(({ lines }) => lines.map(({ topic, offsets }) => [topic, offsets]));
   world.collect = async (...lines) => {
     const nanos = BigInt(Date.now()) * 1_000_000n;
     const body = collectedRequest(lines.map((one) => ({ resource: podOf('shop', 'web-0'), nanos, ...one })));
@@ -88,16 +119,30 @@ test('dlog erase --matching shows its plan, sends the offsets, reads them back a
   assert.deepEqual([declined.error.code, world.sent], ['not-confirmed', []]);
   const { error, output, notes } = await world.dlog([...MATCHING, '--lost', 'old']);
   assert.equal(error, null);
-  assert.deepEqual(world.offsets(), [['pods.bank', [1]], ['pods.shop', [0, 2]]]);
+  assert.deepEqual(world.offsets(), [
+    ['pods.bank', [1]],
+    ['pods.shop', [0, 2]],
+  ]);
   assert.deepEqual(world.sent[0].lost, ['old']);
-  assert.match(notes, /shop\/web-0 {2}user=4711 paid.*1 line of pods.bank.*2 lines of pods.shop.*forget 7 lines.*3 backups.*quarantine/s);
+  assert.match(
+    notes,
+    /shop\/web-0 {2}user=4711 paid.*1 line of pods.bank.*2 lines of pods.shop.*forget 7 lines.*3 backups.*quarantine/s,
+  );
   assert.match(output, /^erased 3 lines\..*shop\/web-0 on node-of-web-0.*collector's queue; alerts/);
   for (const request of world.requests.filter((one) => /\/(search|log)\b/.test(one)))
     assert.match(request, /consistency=linearizable/);
-  const data = JSON.parse((await world.dlog([...MATCHING, '--topic', 'pods.bank', '--json', '--yes'])).output);
+  const data = JSON.parse(
+    (await world.dlog([...MATCHING, '--topic', 'pods.bank', '--json', '--yes'])).output,
+  );
   assert.deepEqual(
     [data.lines, data.topics, data.pods, data.samples[0].line, data.remaining],
-    [1, [{ topic: 'pods.bank', lines: 1 }], [{ pod: 'bank/web-0', node: 'node-of-web-0' }], '{"user":4711}', []],
+    [
+      1,
+      [{ topic: 'pods.bank', lines: 1 }],
+      [{ pod: 'bank/web-0', node: 'node-of-web-0' }],
+      '{"user":4711}',
+      [],
+    ],
   );
 });
 
@@ -105,7 +150,8 @@ test('an empty query, and options that do not fit, are refused before any reques
   const parse = (...args) => parseArguments(['erase', ...args], {});
   for (const query of ['', ' \t\n', '\u200b', '""', '()', '" "', 'namespace:=shop ""', 'user:""'])
     assert.throws(() => parse('--matching', query), /empty/, query);
-  for (const query of ['*', 'user:=""', '"a" "b"', '🔑', '"a \\"\\" b"']) assert.ok(parse('--matching', query).command);
+  for (const query of ['*', 'user:=""', '"a" "b"', '🔑', '"a \\"\\" b"'])
+    assert.ok(parse('--matching', query).command);
   for (const args of [
     ['--matching', 'a', 'b'],
     ['--matching', 'a', '--through', '1'],
@@ -120,7 +166,8 @@ test('an empty query, and options that do not fit, are refused before any reques
 test('it covers all time and all pages, and reads the lines back in few requests', async (t) => {
   const world = await loggers(t);
   await world.collect({ line: 'user=4711', nanos: 1_100_000_000_000_000_000n });
-  await sendLines(world.url, 'shop', Array.from({ length: 2400 }, (_, at) => `user=${4711 + (at % 2)}`));
+  const lines = Array.from({ length: 100 }, (_, at) => `user=${4711 + (at % 2)}`);
+  for (let sent = 0; sent < 2400; sent += lines.length) await sendLines(world.url, 'shop', lines);
   assert.match((await world.dlog(MATCHING)).output, /^erased 1,201 lines/);
   assert.equal(world.requests.filter((one) => one.includes('/log?')).length, 3);
   assert.match((await world.dlog([...MATCHING, '--until', '1d'])).output, /^erased 1 line\./);
@@ -128,7 +175,10 @@ test('it covers all time and all pages, and reads the lines back in few requests
 
 test('it finds the hidden states of pods, which stay hidden once they are erased', async (t) => {
   const world = await loggers(t);
-  const state = { resource: { ...podOf('shop', 'web-0'), 'k8s.pod.label.dlog:state': 'true' }, more: stream('event') };
+  const state = {
+    resource: { ...podOf('shop', 'web-0'), 'k8s.pod.label.dlog:state': 'true' },
+    more: stream('event'),
+  };
   const line = '{"level":"debug","msg":"no secret hunter2","pod_state":"waiting"}';
   // So early a time gives OTLP's JSON form.
   for (const form of [{}, { nanos: 5_000_000_000n }])
@@ -164,7 +214,10 @@ test('a secret in the source of a line makes the command fail, and is not shown'
   const resource = podOf('shop', 'hunter2');
   await world.collect({ resource, line: 'login' }, { resource, line: 'login hunter2' });
   const ran = await world.dlog(['--matching', 'login', '--containing-file', await fileWith(t, 'hunter2')]);
-  assert.deepEqual([world.offsets(), ran.error.code, ran.output], [[['pods.shop', [1]]], 'copies-remain', '']);
+  assert.deepEqual(
+    [world.offsets(), ran.error.code, ran.output],
+    [[['pods.shop', [1]]], 'copies-remain', ''],
+  );
   assert.match(ran.error.message, /in the source of 2 lines/);
   assert.doesNotMatch(ran.notes, /hunter/);
 });
@@ -190,7 +243,9 @@ test('an incomplete search, too many matches and a replaced topic erase nothing'
   assert.deepEqual(world.sent, []);
   // Lines that are already erased do not count.
   world.change = (path, answer) =>
-    path.includes('erased') ? answer : replacing('/counts', /"matches":\d+/, '"matches":200001')(path, answer);
+    path.includes('erased')
+      ? answer
+      : replacing('/counts', /"matches":\d+/, '"matches":200001')(path, answer);
   assert.equal((await world.dlog(MATCHING)).error, null);
 });
 
@@ -225,7 +280,9 @@ test('topics that the caller may not read are not silently left out', async (t) 
 test('a match in a topic without collected lines is refused, with the other ways to erase', async (t) => {
   const world = await loggers(t);
   await sendLines(world.url, 'shop', ['user=4711']);
-  await fetch(`${world.url}/api/v1/append`, { method: 'POST', body: 'user=4711' });
+  await appendTo(world.service.topics.default.partition(0), [
+    { key: null, value: Buffer.from('user=4711'), headers: [] },
+  ]);
   const { error } = await world.dlog(MATCHING);
   assert.match(`${error.message} ${error.hint}`, /holds no collected lines.*--through/);
   assert.deepEqual(world.sent, []);
@@ -235,7 +292,7 @@ test('a match in a topic without collected lines is refused, with the other ways
 test('neither an old leader nor a line that is still there gives success', async (t) => {
   const world = await loggers(t);
   await sendLines(world.url, 'shop', ['user=4711']);
-  const notFound = { status: 404, json: { code: 'not-found', status: 404, detail: 'no such route' } };
+  const notFound = await relayed(await fetch(`${world.url}/api/v1/no-such-route`));
   const usual = { states: [IDLE], begun: DONE, overwrites: true, change: undefined };
   for (const [given, code] of [
     [{ states: [OLD] }, 'version-too-old'],
@@ -269,7 +326,8 @@ test('without a match, it changes nothing, but finishes an earlier erasure of li
     for (const query of ['usr:=1', 'pod:=web-0 NOT user:=1']) {
       world.states = [state];
       const { error, output, notes } = await world.dlog(['--matching', query], never);
-      assert.deepEqual([error, output], [null, 'nothing was changed\n']);
+      assert.equal(error, null);
+      assert.match(output, /^nothing was changed(?!.*erased)/);
       assert.match(notes, query === 'usr:=1' ? /nothing matches.*Did you mean user/s : /nothing matches/);
     }
   const running = { ...DONE, pending: ['logger-1'] };
@@ -288,7 +346,7 @@ test('dlog erase without arguments waits for an erasure of lines, and says what 
   const world = await loggers(t);
   world.states = [{ ...DONE, topic: 'pods.shop', below: [0] }];
   assert.match((await world.dlog([])).output, /^the last erasure of lines has finished\./);
-  assert.match((await world.dlog(['--table', 's3://logs/table'])).error.hint, /--matching/);
+  assert.match((await world.dlog(['--table', 's3://logs/table'])).error.message, /needs a log with a bucket/);
   world.states = [{ ...DONE, remaining: ['logger-2 is down'] }];
   assert.equal((await world.dlog([])).error.code, 'copies-remain');
 });

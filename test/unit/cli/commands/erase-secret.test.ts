@@ -14,7 +14,14 @@ const read = (bytes, { query = 'login', file = '-', isKeyboard = false } = {}) =
 
 test('the secret is the same however its file was saved', async () => {
   const wide = Buffer.from(`\ufeff${SECRET}\r\n`, 'utf16le');
-  const texts = [SECRET, `${SECRET}\n`, `${SECRET}\r\n`, `${SECRET}\r`, `\ufeff${SECRET}`, `\n ${SECRET} \n\n`];
+  const texts = [
+    SECRET,
+    `${SECRET}\n`,
+    `${SECRET}\r\n`,
+    `${SECRET}\r`,
+    `\ufeff${SECRET}`,
+    `\n ${SECRET} \n\n`,
+  ];
   for (const bytes of [...texts, wide, Buffer.from(wide).swap16()]) {
     const contains = await read(bytes);
     assert.deepEqual([`a=${SECRET};`, SECRET.slice(1), SECRET.toUpperCase(), ''].map(contains), [
@@ -37,7 +44,9 @@ test('the secret is found with the escapes of JSON, also in nested JSON', async 
 });
 
 test('each line of a key counts alone, and the lines around it do not', async () => {
-  const contains = await read('-----BEGIN PRIVATE KEY-----\r\nMIIEvQIBADANBg\r\nAg==\r\n-----END PRIVATE KEY-----\r\n}\n');
+  const contains = await read(
+    '-----BEGIN PRIVATE KEY-----\r\nMIIEvQIBADANBg\r\nAg==\r\n-----END PRIVATE KEY-----\r\n}\n',
+  );
   const lines = ['MIIEvQIBADANBg', 'key: Ag==', '-----BEGIN PRIVATE KEY-----', '{"a":1}'];
   assert.deepEqual(lines.map(contains), [true, true, false, false]);
 });
@@ -73,6 +82,7 @@ const compact = (value, fields = {}, resource = {}, key = 'shop/web-0/main') => 
   ],
 });
 const plain = (value) => ({ key: null, value: value.time ? JSON.stringify(value) : value, headers: [] });
+const loki = (value, key) => ({ key: null, value, headers: [{ key, value: 'hunter2' }] });
 const STREAM = { attributes: { 'log.iostream': 'stdout' } };
 
 test('a record counts as erased only if nothing but its time and source is left', () => {
@@ -81,14 +91,15 @@ test('a record counts as erased only if nothing but its time and source is left'
     [compact('[erased]', STREAM), true],
     [plain('[erased]'), true],
     [plain({ time: 't', message: '[erased]', ...STREAM, resource: { attributes: { a: 'b' } } }), true],
-    [plain({ time: 't', labels: { app: 'web' }, message: '[erased]' }), true],
+    [loki('[erased]', 'loki.label.app'), true],
+    [loki('[erased]', 'loki.metadata.user'), false],
     [compact('[erased]', { attributes: { user: '4711' } }), false],
     [compact('user 4711 was [erased]'), false],
     [compact('{"message":"[erased]","service":"4711"}'), false],
-    [plain({ time: 't', message: '[erased]', user: 4711 }), false],
+    [plain({ time: 't', message: '[erased]', resource: {}, user: 4711 }), false],
     [plain({ time: 't', message: 'hello', service: '[erased]' }), false],
     [{ ...plain('[erased]'), headers: [{ key: 'user', value: '4711' }] }, false],
-    [{ key: null, value: null, headers: [] }, false],
+    [{ key: null, value: null, headers: [] }, true],
   ])
     assert.equal(isErased(record), expected, JSON.stringify(record));
 });
@@ -102,7 +113,9 @@ test('a secret in the source is told from one in the line or its fields', async 
     [compact('hunter2', {}, { label: 'hunter2' }), 'line'],
     [compact('a', {}, { label: 'hunter2' }), 'source'],
     [compact('a', {}, {}, 'shop/hunter2/main'), 'source'],
-    [plain({ time: 't', labels: { app: 'hunter2' }, message: '[erased]' }), 'source'],
+    [plain({ time: 't', resource: { attributes: { app: 'hunter2' } }, message: '[erased]' }), 'source'],
+    [loki('a', 'loki.label.app'), 'source'],
+    [loki('a', 'loki.metadata.user'), 'line'],
     [compact('hunter3'), null],
   ])
     assert.equal(placeOfSecret(record, contains), expected, JSON.stringify(record));
