@@ -45,9 +45,13 @@ async function* plainBatchesIn(bytes: Buffer): AsyncGenerator<Buffer> {
   }
 }
 
+/** The bytes themselves, and all that can be decompressed from them. */
+export async function formsOf(bytes: Buffer): Promise<Buffer[]> {
+  return [bytes, ...framesIn(bytes), ...(await Array.fromAsync(plainBatchesIn(bytes)))];
+}
+
 export async function holds(bytes: Buffer, text: string): Promise<boolean> {
-  const forms = [bytes, ...framesIn(bytes), ...(await Array.fromAsync(plainBatchesIn(bytes)))];
-  return forms.some((form) => form.includes(text));
+  return (await formsOf(bytes)).some((form) => form.includes(text));
 }
 
 /** The names of the entries that have the text. */
