@@ -253,9 +253,9 @@ const FAULTS: Faults = {
     rows,
   ],
   'an erasure ignores a copy that is named later': [
-    COMMAND,
-    '{ ...state, pending, remaining }',
-    '{ ...state, pending }',
+    'src/cli/commands/erase-wait.ts',
+    'below: begun.below,',
+    'below: begun.below, remaining: begun.remaining,',
     command,
   ],
   'an erasure keeps the offset that it names': [COMMAND, 'through + 1', 'through', command],

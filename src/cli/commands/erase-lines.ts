@@ -25,10 +25,10 @@ import { noteHints, type SearchContext, showingQueryErrors } from './matching.ts
 interface Options {
   readonly since?: number;
   readonly until?: number;
-  readonly topic?: string[];
+  readonly topic?: readonly string[];
   readonly containingFile?: string;
   readonly table?: string;
-  readonly lost?: string[];
+  readonly lost?: readonly string[];
   readonly yes?: true;
 }
 

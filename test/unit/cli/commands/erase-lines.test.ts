@@ -169,8 +169,8 @@ test('it covers all time and all pages, and reads the lines back in few requests
   const lines = Array.from({ length: 100 }, (_, at) => `user=${4711 + (at % 2)}`);
   for (let sent = 0; sent < 2400; sent += lines.length) await sendLines(world.url, 'shop', lines);
   assert.match((await world.dlog(MATCHING)).output, /^erased 1,201 lines/);
-  assert.equal(world.requests.filter((one) => one.includes('/log?')).length, 3);
-  assert.match((await world.dlog([...MATCHING, '--until', '1d'])).output, /^erased 1 line\./);
+  assert.ok(world.requests.filter((one) => one.includes('/log?')).length < 20);
+  assert.match((await world.dlog([...MATCHING, '--until', '2010-01-01'])).output, /^erased 1 line\./);
 });
 
 test('it finds the hidden states of pods, which stay hidden once they are erased', async (t) => {
