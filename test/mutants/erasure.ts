@@ -7,10 +7,13 @@ const SWEEP = 'src/bucket/erasure-sweep.ts';
 const ROWS = 'src/export/erasure.ts';
 const SURVEY = 'src/export/line-survey.ts';
 const COMMAND = 'src/cli/commands/erase.ts';
+const FINDING = 'src/cli/commands/erase-search.ts';
+const MATCHING = 'src/cli/commands/erase-lines.ts';
 const request = unit('logger/erasure-request');
 const origins = unit('bucket/erasure-sweep');
 const index = unit('search/erasure');
 const command = unit('cli/commands/erase');
+const matching = unit('cli/commands/erase-lines');
 const cleaner = unit('cleaner/erasure');
 const bucket = unit('bucket/erasure');
 const table = unit('export/erasure');
@@ -258,6 +261,10 @@ const FAULTS: Faults = {
     'below: begun.below, remaining: begun.remaining,',
     command,
   ],
+  'dlog erases the matches of an incomplete search': [FINDING, '!pages.isComplete', 'false', matching],
+  'dlog erases no states of pods': [FINDING, 'podStates: true', 'podStates: false', matching],
+  'dlog trusts an old leader with lines': [MATCHING, 'state.erasesLines === undefined', 'false', matching],
+  'dlog reads no erased line back': [MATCHING, 'readBack(context, lines,', 'readBack(context, [],', matching],
   'an erasure keeps the offset that it names': [COMMAND, 'through + 1', 'through', command],
   'an erasure does not ask': [COMMAND, '\n  if (effects.length > 0)', '\n  if (false)', command],
 };

@@ -133,11 +133,15 @@ async function addTableLines(
   return [...(found.lines.size > 0 ? [rowsEffectOf(table)] : []), ...tableEffectsOf(table, survey)];
 }
 
-function noteFound(context: SearchContext<Options>, { lines, samples, hints }: Found): void {
+function noteFound(context: SearchContext<Options>, { lines, samples, hints, stillFound }: Found): void {
   const { terminal, matches } = context;
   if (lines.size === 0) terminal.note(`dlog: nothing matches in the topics ${matches.topics?.join(', ')}`);
   else terminal.note(`Found ${counted(lines.size, 'line')}${samples.length > 0 ? ', such as:' : '.'}`);
   for (const sample of samples) terminal.note(sampleText(sample));
+  if (stillFound > 0)
+    terminal.note(
+      `dlog: the query also finds ${counted(stillFound, 'line')} whose text is gone; an erasure keeps the source, such as a pod's name and labels`,
+    );
   noteHints(context, [...hints.values()]);
 }
 

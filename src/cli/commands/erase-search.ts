@@ -42,6 +42,8 @@ export interface Found {
   readonly hints: Map<string, SearchHint>;
   /** Lines that have the secret only in their source. */
   inSource: number;
+  /** Without a secret: erased lines that the query still finds, as by their source. */
+  stillFound: number;
 }
 
 function tooMany(limit: keyof typeof LINE_ERASURE_LIMITS): CliError {
@@ -94,7 +96,14 @@ export async function findLines(context: SearchContext, contains: Contains | und
   await requireReadable(context, topics);
   if (contains === undefined) await requireFew(context);
   const byName = new Map(topics.map((topic) => [topic.name, topic]));
-  const found: Found = { lines: new LineSet(), samples: [], pods: new Map(), hints: new Map(), inSource: 0 };
+  const found: Found = {
+    lines: new LineSet(),
+    samples: [],
+    pods: new Map(),
+    hints: new Map(),
+    inSource: 0,
+    stillFound: 0,
+  };
   const pages = new SearchPages(context, context.invocation.timeoutMs);
   const wanted = { limit: Number.POSITIVE_INFINITY, linearizable: true, podStates: true };
   for await (const { records, hints = [] } of pages.read(wanted)) {
@@ -103,6 +112,7 @@ export async function findLines(context: SearchContext, contains: Contains | und
         found.hints.set(hint.detail, hint);
     for (const record of records) {
       const place = contains ? placeOfSecret(record, contains) : isErased(record) ? null : 'line';
+      if (place === null && !contains) found.stillFound += 1;
       if (place === 'source') found.inSource += 1;
       if (place === 'line') take(found, record, byName.get(record.topic ?? ''), contains);
     }

@@ -328,7 +328,12 @@ test('without a match, it changes nothing, but finishes an earlier erasure of li
       const { error, output, notes } = await world.dlog(['--matching', query], never);
       assert.equal(error, null);
       assert.match(output, /^nothing was changed(?!.*erased)/);
-      assert.match(notes, query === 'usr:=1' ? /nothing matches.*Did you mean user/s : /nothing matches/);
+      assert.match(
+        notes,
+        query === 'usr:=1'
+          ? /nothing matches.*Did you mean user/s
+          : /nothing matches.*1 line whose text is gone/s,
+      );
     }
   const running = { ...DONE, pending: ['logger-1'] };
   world.states = [running, running, DONE];
