@@ -109,7 +109,7 @@ function erasedRecord(plain: Buffer, { from, to }: KeyedRecord): Buffer {
   reader.next();
   readBlob(reader);
   const head = plain.subarray(start, reader.position);
-  const value = erasedValue(readBlob(reader));
+  const former = readBlob(reader);
   const headers: Buffer[] = [];
   for (let left = reader.next(); left > 0; left -= 1) {
     const at = reader.position;
@@ -118,6 +118,8 @@ function erasedRecord(plain: Buffer, { from, to }: KeyedRecord): Buffer {
     if (name === ENTRY_HEADERS.time || name.startsWith(ENTRY_HEADERS.label))
       headers.push(plain.subarray(at, reader.position));
   }
+  // The value of a Loki entry is the program's own text, whatever it looks like.
+  const value = headers.length > 0 ? ERASED : erasedValue(former);
   const tail = Buffer.concat(headers);
   const length = head.length + blobSize(value) + varintSize(headers.length) + tail.length;
   const record = Buffer.allocUnsafe(varintSize(length) + length);

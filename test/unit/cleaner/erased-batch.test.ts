@@ -107,7 +107,10 @@ test('a Loki entry keeps its time and labels, and another record only its key', 
   const kept = [header('loki.time', '1700000000000000000'), header('loki.label.app', 'cart')];
   const batch = encodeBatch(
     [
-      { value: Buffer.from('hunter2'), headers: [...kept, header('loki.metadata.user', 'hunter2')] },
+      {
+        value: Buffer.from('{"resource":{"attributes":{"a":"hunter2"}}}'),
+        headers: [...kept, header('loki.metadata.user', 'hunter2')],
+      },
       {
         key: Buffer.from('k'),
         value: Buffer.from('{"resource":"hunter2"}'),
