@@ -103,10 +103,13 @@ test('a printed secret leaves every copy, and all other lines stay', {
       { input: `${SECRET}\n`, environment: s3Environment(s3.endpoint) },
     );
   const erasing = erase();
+  let hasEnded = false;
+  void erasing.then(() => (hasEnded = true));
   await eventually('the erasure has begun', RECOVERY_MS, async () => {
     const { text } = await reader.ask('/api/v1/erasure');
-    return JSON.parse(text).erasesLines || undefined;
+    return hasEnded || JSON.parse(text).erasesLines || undefined;
   });
+  if (hasEnded) assert.fail(`it ended before the failover: ${(await erasing).errors}`);
   await logs.kubectl(['delete', 'pod', '--selector=distributed-logger/role=leader']);
   let result = await erasing;
   t.diagnostic(result.errors + result.output);
@@ -117,7 +120,7 @@ test('a printed secret leaves every copy, and all other lines stay', {
     t.diagnostic(result.errors + result.output);
   }
   assert.equal(result.code, 0, result.errors);
-  assert.match(result.output, /^erased/);
+  assert.match(result.output, /^erased|the last erasure of lines has finished/);
 
   assert.deepEqual([await placesWith(SECRET), await placesWith('harmless9')], [[], EVERYWHERE]);
   assert.deepEqual(
