@@ -46,6 +46,7 @@ import { aligned } from './table.ts';
 import { throughput } from './throughput.ts';
 import { topics } from './topics.ts';
 import { machine, syncProbe, WARMUP_SECONDS } from './usage.ts';
+import { eraseLines } from './volume/erase-lines.ts';
 import { fillByIngest } from './volume/fill.ts';
 import { neighbours } from './volume/neighbours.ts';
 import { fullVolume } from './volume/work.ts';
@@ -242,6 +243,13 @@ const WORKS: { readonly [Name in keyof Results]: () => Promise<Results[Name]> } 
   writes: () => writes({ logs: asked.flags.logs, log }),
   scans: () => scans(podsText('100')),
   fill: () => fillByIngest(volumeOf()),
+  erase: () =>
+    eraseLines({
+      mebibytes: whole('mebibytes', [8, 32_768]),
+      members: members(),
+      logs: asked.flags.logs,
+      log,
+    }),
   growth: () => growth(podsText('1000')),
   arrival: () => arrival(only(Object.keys(LINE_SETS)), whole('megabytes', [1, 500], '100')),
   'worst-case': () =>

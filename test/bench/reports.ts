@@ -30,6 +30,7 @@ import { arrivalReport } from './search/arrival.ts';
 import type { Row } from './table.ts';
 import type { TopicsResult } from './topics.ts';
 import type { machine, Usage } from './usage.ts';
+import { eraseLinesReport } from './volume/erase-lines.ts';
 import { fillReport } from './volume/fill.ts';
 import { neighboursReport } from './volume/neighbours.ts';
 import { fullVolumeReport } from './volume/work.ts';
@@ -312,6 +313,7 @@ const REPORTS = {
   writes: writesReport,
   scans: scansReport,
   fill: fillReport,
+  erase: eraseLinesReport,
   history: historyReport,
   arrival: arrivalReport,
   'worst-case': worstCases,

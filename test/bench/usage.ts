@@ -116,6 +116,16 @@ function memoryMiB(pid: number, figure: string): number {
 export const rssMiB = (pid: number): number => memoryMiB(pid, 'VmRSS');
 export const peakMiB = (pid: number): number => memoryMiB(pid, 'VmHWM');
 
+/** A process's usage can be read only while it lives. */
+const PRINT_USAGE = `import { readFileSync } from 'node:fs';
+process.on('exit', () => {
+  const [{ user, system }, status] = [process.cpuUsage(), readFileSync('/proc/self/status', 'utf8')];
+  console.error(JSON.stringify({ seconds: (user + system) / 1e6, peakMiB: /VmHWM:\\s*(\\d+)/.exec(status)[1] / 1024 }));
+});`;
+
+/** Arguments that make Node print its `seconds` and `peakMiB` as the last line of its standard error. */
+export const PRINTING_USAGE = ['--import', `data:text/javascript,${encodeURIComponent(PRINT_USAGE)}`];
+
 /** Measures appends of 1 KiB with fdatasync on this disk. */
 export function syncProbe(): { ratePerSecond: number; p50Ms: number; p99Ms: number } {
   const path = join(tmpdir(), `distributed-logger-probe-${process.pid}`);

@@ -8,16 +8,10 @@ import { BUCKET, S3Server } from '../../support/s3-server.ts';
 import type { Report } from '../reports.ts';
 import { built, imageEnvironment } from '../rig.ts';
 import { shown } from '../table.ts';
+import { PRINTING_USAGE } from '../usage.ts';
 import { requestsOf, send } from './requests.ts';
 import { BY_NAMESPACE, startLoggers } from './store.ts';
 import { type TextOptions, textName, Workload } from './workload.ts';
-
-/** A worker's usage can be read only while it lives. */
-const PRINT_USAGE = `import { readFileSync } from 'node:fs';
-process.on('exit', () => {
-  const [{ user, system }, status] = [process.cpuUsage(), readFileSync('/proc/self/status', 'utf8')];
-  console.error(JSON.stringify({ seconds: (user + system) / 1e6, peakMiB: /VmHWM:\\s*(\\d+)/.exec(status)[1] / 1024 }));
-});`;
 
 const sumOf = (numbers: readonly number[]): number => numbers.reduce((sum, one) => sum + one, 0);
 
@@ -49,11 +43,7 @@ async function fill(requests: readonly Buffer[], environment: Record<string, str
 async function run(s3: S3Server, url: string, workers: number) {
   const Prefix = `table-${workers}/`;
   const env = { ...imageEnvironment(join(built(), '../../..')), ...s3.environment };
-  const node = [
-    '--import',
-    `data:text/javascript,${encodeURIComponent(PRINT_USAGE)}`,
-    join(built(), '../../cli/main.js'),
-  ];
+  const node = [...PRINTING_USAGE, join(built(), '../../cli/main.js')];
   const command = ['bucket', 'export', url, '--format=parquet', `--to=s3://${BUCKET}/${Prefix}`, '--json'];
   const fromMs = performance.now();
   const results = await Promise.all(

@@ -37,11 +37,19 @@ const labelsOf = ({ name, namespace, attributes }: Pod): LineLabels => ({
   fields: FIELDS,
 });
 
+/** Takes a line and its offset in the sample. */
+type Edit = (text: string, offset: number) => string;
+
 class SampleWriter {
   readonly #merging = new Merging(DEFAULT_SIZES.mergedBytes, loopShare, true);
   readonly #batches: Buffer[] = [];
   #lines = 0;
   #textBytes = 0;
+  readonly #edit: Edit;
+
+  constructor(edit: Edit) {
+    this.#edit = edit;
+  }
 
   get isFull(): boolean {
     return this.#lines > FILL * ROWS_MAX || this.#textBytes > FILL * SIZES.blockBytes;
@@ -53,7 +61,7 @@ class SampleWriter {
     for (const { pod, lines } of pods) {
       const labels = labelsOf(pod);
       for (const { nanos, text } of lines) {
-        const value = Buffer.from(text);
+        const value = Buffer.from(this.#edit(text, this.#lines));
         writer.addLine({
           labels,
           value,
@@ -87,9 +95,13 @@ class SampleWriter {
 }
 
 /** The blocks are written into `directory`. */
-export async function makeSamples(directory: string, logs?: string): Promise<Sample[]> {
+export async function makeSamples(
+  directory: string,
+  logs?: string,
+  edit: Edit = (text) => text,
+): Promise<Sample[]> {
   const text = { megabytes: 10_000, days: TOPICS_PER_SAMPLE, pollMs: 1000 * TOPICS_PER_SAMPLE, logs };
-  const writers = FORMATS.map(() => new SampleWriter());
+  const writers = FORMATS.map(() => new SampleWriter(edit));
   for (const { atMs, pods } of new Workload(text, FORMATS.length).polls(text.megabytes)) {
     for (const [at, writer] of writers.entries()) {
       const own = pods.filter(({ pod }) => pod.namespace === `team-${at}`);
