@@ -286,6 +286,10 @@ function prepare(caller: Caller, service: LoggerService): Promise<unknown> | nul
     // The review of the default topic must not wait behind those of thousands of namespaces.
     const first = need.fallback && identity.prepare?.(needFor(need.fallback, need));
     await Promise.all([first, identity.prepare?.(caller.need)]);
+    // A known right with another role may have covered all topics, so that the route's own roles were not reviewed.
+    const [now, { roles }] = [identity.current(), ruleOf(caller.request)];
+    if (roles !== need.roles && !(now instanceof LoggerError) && !now.somewhere(roles))
+      await identity.prepare?.({ ...caller.need, roles });
     if (loopShare.spent()) await loopShare.turn();
   });
 }

@@ -61,6 +61,22 @@ for (const [token, may] of Object.entries({
     await assertKafkaAccess(broker, { token, may });
   });
 
+test('an administrator whose first call was an operation can list the topics, and a mere operator cannot', async () => {
+  const platform = rbac.rules.get('platform');
+  rbac.rules.set('administrator', platform);
+  rbac.rules.set(
+    'operator',
+    platform.filter((rule) => rule.startsWith('operate')),
+  );
+  for (const [token, status] of [
+    ['administrator', 200],
+    ['operator', 403],
+  ]) {
+    assert.equal((await call(token, '/api/v1/erasure')).status, 200);
+    assert.equal((await call(token, '/api/v1/topics')).status, status);
+  }
+});
+
 test('an answer about trouble is shared only among those who may read the same lines', async () => {
   const linesFor = async (token, maxAge) =>
     JSON.parse(
