@@ -9,10 +9,13 @@ import type { Contains } from './erase-secret.ts';
 /** The members that an erasure keeps of a record in OTLP's JSON form, besides the attribute for the stream. */
 const KEPT_MEMBERS = ['time', 'observedTime', 'severityNumber', 'service', 'message', 'resource', 'scope'];
 
+/** The times that a logger has written. A secret of digits is in some of them by chance. */
+const TIME_HEADERS: readonly string[] = ['otlp.time', ENTRY_HEADERS.time];
+const TIME_MEMBERS = /"(?:time|observedTime)":"\d{4}-\d\d-\d\dT[\d:.]+Z"/g;
+
 /** The headers that it keeps of a compact line and of a Loki entry. */
 const isOfSource = (header: string): boolean =>
-  ['otlp.time', 'otlp.resource', ENTRY_HEADERS.time].includes(header) ||
-  header.startsWith(ENTRY_HEADERS.label);
+  TIME_HEADERS.includes(header) || header === 'otlp.resource' || header.startsWith(ENTRY_HEADERS.label);
 
 const textOf = (stored: TextOrBytes | null): string =>
   typeof stored === 'string' ? stored : Buffer.from(stored ?? []).toString();
@@ -43,8 +46,11 @@ export function isErased({ value, headers }: ReadRecord): boolean {
 /** `source` if the secret is only in what an erasure keeps. Null if the record does not have it. */
 export function placeOfSecret(record: ReadRecord, contains: Contains): 'line' | 'source' | null {
   const { key, value, headers } = record;
-  const affected = headers.filter((header) => contains(header.key) || contains(textOf(header.value)));
-  if (contains(textOf(value)) || affected.some((header) => !isOfSource(header.key)))
+  const affected = headers
+    .filter((header) => !TIME_HEADERS.includes(header.key))
+    .filter((header) => contains(header.key) || contains(textOf(header.value)));
+  const text = headers.length === 0 ? textOf(value).replace(TIME_MEMBERS, '') : textOf(value);
+  if (contains(text) || affected.some((header) => !isOfSource(header.key)))
     return isErased(record) ? 'source' : 'line';
   return contains(textOf(key)) || affected.length > 0 ? 'source' : null;
 }

@@ -355,3 +355,16 @@ test('dlog erase without arguments waits for an erasure of lines, and says what 
   world.states = [{ ...DONE, remaining: ['logger-2 is down'] }];
   assert.equal((await world.dlog([])).error.code, 'copies-remain');
 });
+
+test('a secret of digits is not looked for in the time of a line', async (t) => {
+  const world = await loggers(t);
+  // The last two get OTLP's JSON form.
+  await world.collect(
+    { line: 'login', nanos: 1_700_000_000_000_471_100n },
+    { line: 'login 4711', nanos: 1_700_000_000_000_471_100n },
+    { line: 'login', nanos: 5_000_471_100n },
+    { line: 'login 4711', nanos: 5_000_471_100n },
+  );
+  const ran = await world.dlog(['--matching', 'login', '--containing-file', await fileWith(t, '4711')]);
+  assert.deepEqual([world.offsets(), ran.error], [[['pods.shop', [1, 3]]], null]);
+});
