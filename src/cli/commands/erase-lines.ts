@@ -17,7 +17,7 @@ import {
 import { readBack } from './erase-read-back.ts';
 import { type Found, findLines, topicsNow } from './erase-search.ts';
 import { type Contains, readSecret } from './erase-secret.ts';
-import { eraseLinesInTable, linesInTable } from './erase-table.ts';
+import { checkTable, eraseInTable, eraseLinesInTable, linesInTable } from './erase-table.ts';
 import { counted, tableEffectsOf } from './erase-text.ts';
 import { finished } from './erase-wait.ts';
 import { noteHints, type SearchContext, showingQueryErrors } from './matching.ts';
@@ -79,15 +79,23 @@ export async function eraseMatching(given: CommandContext<Options>, query: strin
 export async function awaitLines(context: CommandContext<Options>, begun: ErasureState): Promise<void> {
   const { invocation, terminal } = context;
   const { table } = invocation.options;
+  let withDeleted: string | null = null;
   if (table !== undefined) {
     // A search of no topics only checks the table.
     const { survey } = await linesInTable(context, table, { query: '', topics: [] });
-    const effects = [rowsEffectOf(table), ...tableEffectsOf(table, survey)];
+    // An erasure of deleted records also counts as one of lines, if lines of its topic were ever erased.
+    const ofDeleted =
+      begun.topic === null ? [] : tableEffectsOf(table, await checkTable(context, table, begun.topic));
+    if (ofDeleted.length > 0) withDeleted = begun.topic;
+    const effects = [...new Set([rowsEffectOf(table), ...tableEffectsOf(table, survey), ...ofDeleted])];
     await confirm(context, { where: await clusterOf(context), effects });
   }
   const state = knowingLines(await finished(context, begun));
   const remaining = [...state.remaining];
-  if (table !== undefined) remaining.push(...(await eraseLinesInTable(context, table, [])));
+  if (table !== undefined) {
+    if (withDeleted !== null) remaining.push(...(await eraseInTable(context, table, withDeleted)));
+    remaining.push(...(await eraseLinesInTable(context, table, [])));
+  }
   if (invocation.json) terminal.out(jsonLine({ ...state, remaining }));
   if (remaining.length > 0) throw new CliError('copies-remain', remaining.join('; '));
   if (!invocation.json) terminal.out(line(lineResultOf(0, notReachedOf(new Map()))));

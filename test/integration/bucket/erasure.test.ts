@@ -16,6 +16,7 @@ import { batchOf, gzipped } from '../../support/kafka-batches.ts';
 import { KafkaClient } from '../../support/kafka-client.ts';
 import type { LoggerProcess } from '../../support/logger-process.ts';
 import { Loggers } from '../../support/loggers.ts';
+import { sendLines } from '../../support/namespaces.ts';
 import { lastRelease } from '../../support/releases.ts';
 import { BUCKET, S3Server } from '../../support/s3-server.ts';
 
@@ -454,4 +455,23 @@ test("deletions are remembered through a rollback, and the last release's dlog e
     assert.match(output, /^erased/, errors);
   }
   assert.deepEqual(await copiesOn(logger), []);
+});
+
+test('dlog erase --table finishes the erasure of a trim, also if single lines of the topic were erased before', async (t) => {
+  const [url, table] = [s3.newUrl(), mkdtempSync(`${tmpdir()}/table-`)];
+  t.after(() => rmSync(table, { recursive: true }));
+  const cluster = await start(t, { DLOG_BUCKET_URL: url }, 1);
+  const send = (lines: string[]) =>
+    sendLines(cluster.loggers.apis[0], 'shop', lines, { 'dlog-topic': 'shop' });
+  await cluster.client.createTopic('shop', { settings: { 'otlp.format': 'line' } });
+  await send([SECRET, 'living']);
+  await exportTable(cluster, url, table);
+  // No file of the table has this line.
+  await send(['user=4711']);
+  await cluster.succeeds('erase', '--matching', 'user:=4711', '--yes');
+  await cluster.succeeds('erase', 'shop', '--through', '0', '--yes');
+  assert.equal((await holders(filesIn(table), SECRET)).length, 1);
+  await cluster.succeeds('erase', '--table', table, '--yes');
+  assert.deepEqual(await holders(filesIn(table), SECRET), []);
+  assert.equal((await holders(filesIn(table), 'living')).length, 1);
 });
