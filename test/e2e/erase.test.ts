@@ -22,7 +22,7 @@ setInterval(() => {}, 1000)`;
 
 test('a printed secret leaves every copy, and all other lines stay', {
   skip: !process.env.LAB && 'LAB is not set',
-}, async (t) => {
+}, async () => {
   await using cleanup = new AsyncDisposableStack();
   const s3 = cleanup.adopt(await S3Server.startCold(S3_HOST), (server) => server.close());
   const [url, table] = [s3.newUrl(), s3.newUrl()];
@@ -111,16 +111,9 @@ test('a printed secret leaves every copy, and all other lines stay', {
   });
   if (hasEnded) assert.fail(`it ended before the failover: ${(await erasing).errors}`);
   await logs.kubectl(['delete', 'pod', '--selector=distributed-logger/role=leader']);
-  let result = await erasing;
-  t.diagnostic(result.errors + result.output);
-  if (result.code !== 0) {
-    assert.match(result.errors, /is down/);
-    await stack.rolledOut();
-    result = await erase();
-    t.diagnostic(result.errors + result.output);
-  }
+  const result = await erasing;
   assert.equal(result.code, 0, result.errors);
-  assert.match(result.output, /^erased|the last erasure of lines has finished/);
+  assert.match(result.output, /^erased 3 lines/);
 
   assert.deepEqual([await placesWith(SECRET), await placesWith('harmless9')], [[], EVERYWHERE]);
   assert.deepEqual(

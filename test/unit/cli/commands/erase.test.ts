@@ -109,7 +109,7 @@ test('dlog erase reports its own topic, also if another erasure begins while it 
 
 test('dlog erase prints "erased" only if no copy remains, also none that is named later', async () => {
   const failed = { ...DONE, remaining: ['logger-1 is down'] };
-  for (const states of [[failed], [{ ...DONE, pending: ['logger-1'] }, failed]]) {
+  for (const states of [[failed], [{ ...DONE, pending: ['logger-0'] }, failed]]) {
     const { done, printed } = erase([], { states });
     await assert.rejects(done, { code: 'copies-remain', message: 'logger-1 is down' });
     assert.deepEqual(printed, []);
