@@ -14,7 +14,8 @@ import {
   rowsEffectOf,
   sampleText,
 } from './erase-lines-text.ts';
-import { readBack } from './erase-read-back.ts';
+import { readBack, requireSameLines } from './erase-read-back.ts';
+import { besidesTimes } from './erase-records.ts';
 import { type Found, findLines, topicsNow } from './erase-search.ts';
 import { type Contains, readSecret } from './erase-secret.ts';
 import { checkTable, eraseInTable, eraseLinesInTable, linesInTable } from './erase-table.ts';
@@ -53,6 +54,7 @@ export async function eraseMatching(given: CommandContext<Options>, query: strin
     effects.push(`leave a copy, and then fail: ${inSourceText(found.inSource)}`);
   if (!invocation.json) noteFound(context, found);
   if (effects.length > 0) await confirm(context, { where: await clusterOf(context), effects });
+  await requireSameLines(context, found.newest.values());
   const sends = lines.length > 0 || !plan.isRepeat;
   const begun = await (sends
     ? ofLeader(client.eraseLines(request, { signal: deadlineOf(context) }))
@@ -136,7 +138,8 @@ async function addTableLines(
   const { table } = context.invocation.options;
   if (table === undefined) return [];
   const { query, since: sinceMs, until: untilMs, topics = [] } = context.matches;
-  const { lines, survey } = await linesInTable(context, table, { query, sinceMs, untilMs, topics, contains });
+  const search = { query, sinceMs, untilMs, topics, contains: contains && besidesTimes(contains) };
+  const { lines, survey } = await linesInTable(context, table, search);
   for (const one of lines) for (const offset of one.offsets) found.lines.add(one, offset);
   return [...(found.lines.size > 0 ? [rowsEffectOf(table)] : []), ...tableEffectsOf(table, survey)];
 }

@@ -1,8 +1,9 @@
-// Reads the lines of a finished erasure again, so that dlog does not rely on the loggers' report alone.
+// Reads the lines of an erasure again: before it, to be sure of their offsets, and afterwards, so as not to rely on the loggers' report.
 import { ClientError, LogClient, type ReadRecord } from '../../client/index.ts';
 import type { PartitionLines } from '../../contract/erasure.ts';
 import type { TopicInfo } from '../../contract/index.ts';
 import { type CommandContext, deadlineOf } from '../context.ts';
+import { CliError } from '../failures.ts';
 import { isErased, placeOfSecret } from './erase-records.ts';
 import type { Contains } from './erase-secret.ts';
 
@@ -53,6 +54,25 @@ export async function readBack(
     await Promise.all(Array.from({ length: READERS }, readRuns));
   }
   return result;
+}
+
+export interface NewestLine {
+  readonly topic: string;
+  readonly partition: number;
+  readonly offset: number;
+  readonly timestampMs: number;
+}
+
+/** A restore gives offsets to other lines. If a record still has its log time, it and all before it are the same. */
+export async function requireSameLines(context: CommandContext, newest: Iterable<NewestLine>): Promise<void> {
+  for (const { topic, partition, offset, timestampMs } of newest) {
+    await using client = new LogClient({ ...context.options, topic, partition });
+    for await (const record of recordsAt([offset], client, context))
+      if (record.timestampMs !== timestampMs)
+        throw new CliError('not-in-time', `nothing was changed: ${topic} was replaced since the search`, {
+          hint: 'run the command again',
+        });
+  }
 }
 
 async function* recordsAt(

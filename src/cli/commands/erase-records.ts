@@ -13,6 +13,14 @@ const KEPT_MEMBERS = ['time', 'observedTime', 'severityNumber', 'service', 'mess
 const TIME_HEADERS: readonly string[] = ['otlp.time', ENTRY_HEADERS.time];
 const TIME_MEMBERS = /"(?:time|observedTime)":"\d{4}-\d\d-\d\dT[\d:.]+Z"/g;
 
+const TIME_FIELD = /^\d{4}-\d\d-\d\dT[\d:]{8}\.\d{9}Z$/;
+
+/** For the value and the fields of a table's row. */
+export const besidesTimes =
+  (contains: Contains): Contains =>
+  (text) =>
+    !TIME_FIELD.test(text) && contains(text.replace(TIME_MEMBERS, ''));
+
 /** The headers that it keeps of a compact line and of a Loki entry. */
 const isOfSource = (header: string): boolean =>
   TIME_HEADERS.includes(header) || header === 'otlp.resource' || header.startsWith(ENTRY_HEADERS.label);

@@ -9,6 +9,7 @@ import { selects } from '../../security/index.ts';
 import { deadlineOf } from '../context.ts';
 import { CliError } from '../failures.ts';
 import { countToEnd } from './counting.ts';
+import type { NewestLine } from './erase-read-back.ts';
 import { isErased, placeOfSecret } from './erase-records.ts';
 import type { Contains } from './erase-secret.ts';
 import type { SearchContext } from './matching.ts';
@@ -37,6 +38,8 @@ export interface Sample {
 export interface Found {
   readonly lines: LineSet;
   readonly samples: Sample[];
+  /** The match with the highest offset, by partition. */
+  readonly newest: Map<string, NewestLine>;
   /** The node of each pod that printed a line, by `namespace/pod`. */
   readonly pods: Map<string, string | null>;
   readonly hints: Map<string, SearchHint>;
@@ -99,6 +102,7 @@ export async function findLines(context: SearchContext, contains: Contains | und
   const found: Found = {
     lines: new LineSet(),
     samples: [],
+    newest: new Map(),
     pods: new Map(),
     hints: new Map(),
     inSource: 0,
@@ -135,6 +139,9 @@ function take(found: Found, record: FoundRecord, info: TopicInfo | undefined, co
       { hint: OTHER_WAYS },
     );
   found.lines.add({ topic, topicId: info.id, partition }, offset);
+  const key = `${info.id} ${partition}`;
+  if (offset > (found.newest.get(key)?.offset ?? -1))
+    found.newest.set(key, { topic, partition, offset, timestampMs: record.timestampMs });
   const shown = (name: string): string => (contains?.(name) ? '(hidden)' : name);
   const pod = source.pod && shown([source.namespace, source.pod].filter(Boolean).join('/'));
   // The pod has not printed its Events.

@@ -7,6 +7,7 @@ import { tmpdir } from 'node:os';
 import { text as textOf } from 'node:stream/consumers';
 import { test } from 'node:test';
 import { parseArguments } from '../../../../src/cli/arguments.ts';
+import { besidesTimes } from '../../../../src/cli/commands/erase-records.ts';
 import { LineSet } from '../../../../src/cli/commands/erase-search.ts';
 import { LINE_ERASURE_LIMITS } from '../../../../src/contract/erasure.ts';
 import { Tokens } from '../../../../src/security/index.ts';
@@ -144,6 +145,33 @@ test('dlog erase --matching shows its plan, sends the offsets, reads them back a
       [],
     ],
   );
+});
+
+test('nothing is erased if a restore has given the offsets to other lines while dlog asked', async (t) => {
+  const world = await loggers(t);
+  await sendLines(world.url, 'shop', ['user=4711 paid']);
+  const { error } = await world.dlog(MATCHING, async () => {
+    world.change = (path, answer) =>
+      /\/log\b/.test(path)
+        ? { ...answer, text: answer.text.replace(/"timestamp":1/, '"timestamp":2') }
+        : answer;
+    return true;
+  });
+  assert.deepEqual(
+    [error.message, world.sent],
+    ['nothing was changed: pods.shop was replaced since the search', []],
+  );
+});
+
+test("in a table's row, a secret of digits does not match the times that a logger has written", () => {
+  const has = besidesTimes((text) => text.includes('4711'));
+  const time = '2027-01-01T00:00:00.000471100Z';
+  assert.deepEqual([time, `{"time":"${time}"}`, `{"time":"${time}","message":"4711"}`, '4711'].map(has), [
+    false,
+    false,
+    true,
+    true,
+  ]);
 });
 
 test('an empty query, and options that do not fit, are refused before any request', () => {
