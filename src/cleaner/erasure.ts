@@ -93,9 +93,9 @@ export class ErasureStart {
       const until = log.tables.commitOf(place.number);
       if (wanted >= until || partitionIdIn(log.tables.committed, place) !== id) return true;
       if (!pace.mayWrite()) return false;
-      // Packs must follow each other. With `thin`, a pack that would change nothing is not written.
+      // Packs must follow each other.
       const from = Math.min(wanted, Math.max(first, committed.packedBelow));
-      const order = { from, until, thin: async (batch: Buffer) => batch, share: pace.share() };
+      const order = { from, until, overwriting: pace.share() };
       overwrittenBelow.set(id, await this.#packer.pack(partition, order));
       await pace.rest();
     }

@@ -35,8 +35,8 @@ export interface PackOrder {
   readonly merging?: Merging;
   /** Asks for a small pack. It is granted while the log has few packs. */
   readonly isSmall?: boolean;
-  /** For overwriting erased lines. */
-  readonly share?: Share;
+  /** Set if the pack is only made to overwrite erased lines: the share of the event loop for that. */
+  readonly overwriting?: Share;
 }
 
 interface Draft {
@@ -111,10 +111,10 @@ export class Packer {
     const { from, to, batches, sizeBytes } = draft;
     // Packs must follow each other, so records where they were appended are copied even if all stay.
     const isChanged = draft.isThinned || draft.isOverwritten;
-    const isSame = !isChanged && to <= packedBelow && replaced.filter((pack) => pack.from < to).length <= 1;
-    if (order.thin && isSame) return to;
+    const joins = replaced.filter((pack) => pack.from < to).length > 1;
+    if (!isChanged && to <= packedBelow && (order.overwriting || (order.thin && !joins))) return to;
     // Compaction and merging free nothing by themselves, so they must not take the space with which segments are freed.
-    if ((order.thin || order.merging) && sizeBytes >= log.roomToCompactBytes)
+    if ((order.thin || order.merging || order.overwriting) && sizeBytes >= log.roomToCompactBytes)
       throw new LoggerError('disk-full');
     // What was read before an erasure began must not enter the log after it, even in a pack that the table ignores.
     if (erasureIn(log.tables.atEnd)?.id !== erasure?.id) throw new SupersededError();
@@ -199,16 +199,16 @@ export class Packer {
   }
 }
 
-async function add(draft: Draft, batch: Buffer, { thin, merging, share }: PackOrder): Promise<void> {
+async function add(draft: Draft, batch: Buffer, { thin, merging, overwriting }: PackOrder): Promise<void> {
   const kept = thin ? await thin(batch) : batch;
   draft.inputBytes += batch.length;
   draft.isThinned ||= kept !== batch;
   if (kept === null) return;
-  const left = draft.erased ? await overwritten(kept, draft.erased, share) : kept;
+  const left = draft.erased ? await overwritten(kept, draft.erased, overwriting) : kept;
   draft.isOverwritten ||= left !== kept;
   if (merging) keep(draft, await merging.add(left));
   // A view would keep all that was read in memory.
-  else keep(draft, [thin && left === batch ? Buffer.from(left) : left]);
+  else keep(draft, [(thin || overwriting) && left === batch ? Buffer.from(left) : left]);
 }
 
 function keep(draft: Draft, batches: readonly Buffer[]): void {

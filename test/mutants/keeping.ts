@@ -124,7 +124,7 @@ const FAULTS: Readonly<Record<string, readonly [file: string, find: string, repl
     'compaction takes the space of appends': [PACE, 'return !log.isTight && ', 'return ', cost],
     'compaction writes what has not changed': [
       'src/cleaner/packer.ts',
-      'order.thin && isSame',
+      'order.thin && !joins',
       'false',
       cost,
     ],

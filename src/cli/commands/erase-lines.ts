@@ -162,6 +162,7 @@ async function copiesInLog(
   found: Found,
   contains: Contains | undefined,
 ): Promise<string[]> {
+  if (lines.length > 0 && !context.invocation.json) context.terminal.note('reading the lines back');
   const topics = lines.length > 0 ? await topicsNow(context) : [];
   const { unerased, inSource } = await readBack(context, lines, topics, contains);
   const kept = found.inSource + inSource;

@@ -94,6 +94,19 @@ test('a pack that is made for another reason overwrites the lines too', async ()
   assert.deepEqual(await parts.values(), ['old', '[erased]', 'two', 'three', '[erased]']);
 });
 
+test('lines that reclaiming has overwritten are not copied again, even if their packs are small', async () => {
+  const parts = await linesLog();
+  await parts.eraser.beginLines(of([1, 4]));
+  const all = { ...parts, sizes: DEFAULT_SIZES };
+  for (const [from, until] of [
+    [0, 3],
+    [3, 5],
+  ])
+    await new Packer(all).pack(partitionsOf(all)[0], { from, until });
+  await parts.cleaner.erase();
+  assert.deepEqual([parts.cleaner.figures.packedBytes, parts.erasure().hasOverwrittenLines], [0, true]);
+});
+
 test('a leader that returns begins anew, because another may have copied the text meanwhile', async (t) => {
   const { eraser, cleaner, appends, replicated, log, pack, finish, hasSecret } = await linesLog();
   const batches = await log.partition(DEFAULT_PLACE).read(0, { maxBytes: 1e6, below: log.end });
