@@ -172,11 +172,14 @@ interface Searched {
 async function search({ api }: LoggerProcess, query: string): Promise<Searched> {
   const startMs = performance.now();
   let readBytes = 0;
+  let rows = 0;
   for (let cursor = ''; ; ) {
     const lines = (await (await fetch(`${api}/api/v1/search?${query}${cursor}`)).text()).trim().split('\n');
     const { end } = JSON.parse(lines.at(-1) as string);
     if (end === undefined || end.reason === 'error') throw new Error(`the search failed: ${lines.at(-1)}`);
     readBytes += end.readBytes;
+    rows += lines.length - 1;
+    if (end.reason !== 'timeout' && rows !== 1) throw new Error(`${query} has found ${rows} lines, not one`);
     if (end.reason !== 'timeout') return { seconds: (performance.now() - startMs) / 1000, readBytes };
     cursor = `&cursor=${encodeURIComponent(end.cursor)}`;
   }

@@ -5,6 +5,7 @@ import { LogClient, Producer } from '../../src/client/index.ts';
 import { eventually } from '../support/eventually.ts';
 import { keyedRecords, logLines, metricAt, write } from './cleaning.ts';
 import { round } from './numbers.ts';
+import { sum, unasked } from './search/work.ts';
 
 const MiB = 1024 * 1024;
 /** 32 MB. The updates of a few seconds change most of its batches. */
@@ -13,8 +14,8 @@ const KEYS = STATE_BATCHES * 100;
 const UPDATE_PAUSE_MS = 500;
 const LINE_BATCHES = 50;
 const LINES_PER_SEND = 1000;
-/** The index cannot decide it, so each search reads all lines. */
-const QUERY = encodeURIComponent('/\\d{7}[x-z]{3}/');
+/** The index cannot decide it, so each search reads all lines, if it is worded anew. */
+const QUERY = { q: '/\\d{7}[x-z]{3}/' };
 const RETRY_MS = 100;
 const BUSY_MS = 60_000;
 
@@ -28,7 +29,8 @@ export interface Beside {
 export class BusyWork implements AsyncDisposable {
   readonly #loops: Promise<unknown>;
   #isOver = false;
-  #searches = 0;
+  /** Those that have read lines, by logger. */
+  readonly #searches = new Map<string, number>();
   #rewrittenBytes = 0;
   #uploadedBytes = 0;
 
@@ -48,16 +50,16 @@ export class BusyWork implements AsyncDisposable {
 
   get done(): Beside {
     return {
-      searches: this.#searches,
+      searches: sum([...this.#searches.values()]),
       rewrittenMiB: round(this.#rewrittenBytes / MiB),
       uploadedMiB: round(this.#uploadedBytes / MiB),
     };
   }
 
-  /** Resolves once searches succeed, and this leader has begun to write packs and to upload. */
+  /** Resolves once this leader has searched, written packs and uploaded. */
   async untilBusy(api: string): Promise<void> {
     const figures = async () => ({
-      searches: this.#searches,
+      searches: this.#searches.get(api) ?? 0,
       rewritten: await metricAt(api, 'packed_bytes_total'),
       uploaded: await metricAt(api, 'bucket_bytes_total{direction="upload"}'),
     });
@@ -77,11 +79,12 @@ export class BusyWork implements AsyncDisposable {
 
   async #search(apis: readonly string[]): Promise<void> {
     for (let turn = 0; !this.#isOver; turn += 1) {
-      const url = `${apis[turn % apis.length]}/api/v1/topics/lines/search?q=${QUERY}`;
+      const api = apis[turn % apis.length];
+      const url = `${api}/api/v1/topics/lines/search?${new URLSearchParams(unasked(QUERY))}`;
       const isDone = await fetch(url)
         .then(async (response) => /"readBytes":[1-9]/.test(await response.text()))
         .catch(() => false);
-      if (isDone) this.#searches += 1;
+      if (isDone) this.#searches.set(api, (this.#searches.get(api) ?? 0) + 1);
       else await sleep(RETRY_MS);
     }
   }

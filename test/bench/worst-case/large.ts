@@ -12,7 +12,7 @@ import { produce } from './appends.ts';
 import { batchOf, withGzip, withZstd } from './batches.ts';
 import { ask, commitOf } from './groups.ts';
 import { fetching, spread } from './reads.ts';
-import { stored as storedLines } from './search.ts';
+import { searchAnew, stored as storedLines } from './search.ts';
 import { many, manyTopics, type Send, type Target, type WorstCase } from './target.ts';
 
 const MiB = 1024 * 1024;
@@ -142,7 +142,7 @@ export const LARGE_CASES: readonly WorstCase[] = [
   ]),
   ...(['plain', 'gzip', 'records'] as const).map((kind) =>
     large(`search-${kind}`, '200', async (target) =>
-      target.http('GET', `/api/v1/search?q=absent&topic=${await stored(target, kind)}`),
+      searchAnew(target, '/api/v1/search', { q: 'absent', topic: await stored(target, kind) }),
     ),
   ),
   large(

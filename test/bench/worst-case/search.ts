@@ -2,6 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { EVENTS } from '../../../src/contract/index.ts';
 import { linesOf, PodStory, storyRequestOf } from '../../support/pod-story.ts';
+import { unasked } from '../search/work.ts';
 import { RECORD_BYTES } from './batches.ts';
 import { type HttpCall, many, type Target, type WorstCase } from './target.ts';
 
@@ -30,6 +31,12 @@ export const stored = (target: Target, kind: Kind): Promise<string> =>
     return path;
   });
 
+/** Rewords the query for each request. Otherwise a crowd would get the cached block results of the runs before it. */
+export const searchAnew =
+  (target: Target, path: string, query: Record<string, string>, call: HttpCall = {}) =>
+  () =>
+    target.http('GET', `${path}?${new URLSearchParams(unasked(query))}`, call)();
+
 const searching = (
   name: string,
   kind: Kind,
@@ -41,8 +48,8 @@ const searching = (
   covers: [`GET /api/v1${route}`, `GET /api/v1/topics/{topic}${route}`],
   expects: '200',
   async prepare(target, scale) {
-    const query = new URLSearchParams(queryOf(scale) as Record<string, string>);
-    return target.http('GET', `${await stored(target, kind)}${route}?${query}`, call);
+    const path = `${await stored(target, kind)}${route}`;
+    return searchAnew(target, path, queryOf(scale) as Record<string, string>, call);
   },
 });
 
