@@ -23,6 +23,7 @@ import { asked, usage, whole } from './options.ts';
 import { overload } from './overload.ts';
 import { writeSection } from './page.ts';
 import { partitions } from './partitions.ts';
+import { besideSearches } from './pods/beside-searches.ts';
 import { capacity } from './pods/capacity.ts';
 import { collector } from './pods/collector/work.ts';
 import { tableExport } from './pods/export.ts';
@@ -221,6 +222,8 @@ const WORKS: { readonly [Name in keyof Results]: () => Promise<Results[Name]> } 
     }),
   ready,
   search: () => search(podsText('1000'), whole('seconds', SECONDS, '20')),
+  'beside-searches': () =>
+    besideSearches(podsText('20'), whole('seconds', SECONDS, '12'), whole('runs', [0, 100], '5')),
   repeats: () => repeats(podsText('100')),
   silent: () =>
     silent({

@@ -14,6 +14,7 @@ const USAGE = `usage: npm run bench -- WORK [--json] [flags]
   topics      [--topics N] [--groups N] [--rate N] [--seconds N]   many topics and consumer groups
   partitions  [--partitions N] [--size BYTES] [--seconds N]  many partitions against one
   search      [--megabytes N] [--logs FOLDER] [--seconds N]  first and repeated queries on a week of pod logs, compared with VictoriaLogs
+  beside-searches [--megabytes N] [--seconds N] [--runs N]   appends and failovers while the leader is searched, against a follower
   capacity    [--megabytes N] [--logs FOLDER] [--seconds N]  cores at 10 and 100 GB of them a day, and the most for one logger
   ingest      [--megabytes N] [--logs FOLDER]                their CPU time in small and large requests, beside VictoriaLogs
   history     [--megabytes N] [--logs FOLDER]                a month in a bucket, searched from a new volume

@@ -14,6 +14,7 @@ import type { NatsLoadResult } from './nats/works.ts';
 import { median, type Quantiles, round } from './numbers.ts';
 import type { OverloadResult } from './overload.ts';
 import type { PartitionsResult } from './partitions.ts';
+import { besideSearchesReport } from './pods/beside-searches.ts';
 import { capacityReport } from './pods/capacity.ts';
 import { collectorReport } from './pods/collector/work.ts';
 import { exportReport } from './pods/export.ts';
@@ -299,6 +300,7 @@ const REPORTS = {
   ready: ({ medianMs }: ReadyResult) =>
     oneRun('A follower starts again', { 'until it is ready, median ms': medianMs }),
   search: searchReport,
+  'beside-searches': besideSearchesReport,
   repeats: repeatsReport,
   backups: backupsReport,
   silent: silentReport,
