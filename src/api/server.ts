@@ -1,6 +1,7 @@
 // The HTTP API of a logger: builds it, opens it and closes it. It reaches the logger through LoggerService alone, and answers every error
 // with a problem document.
 
+import { setMaxListeners } from 'node:events';
 import type { Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import type { FastifyInstance } from 'fastify';
@@ -18,6 +19,7 @@ import type { ApiContext, ApiMetrics } from './context.ts';
 import { Senders } from './ingest/repeats/senders.ts';
 import { ingestRoutes } from './ingest/routes.ts';
 import { Forwarder, type LeaderTrust } from './leader/forwarder.ts';
+import { passSearchesOn } from './leader/searches.ts';
 import { lokiRoutes } from './loki/routes.ts';
 import { documentRoutes } from './openapi.ts';
 import { pageRoutes } from './page.ts';
@@ -89,9 +91,11 @@ export function createApi(options: ApiOptions): Api {
   const app = createApp(context, options.metrics, options.tls ?? null);
   const listeners = new Listeners(app, context.bounds.tcpKeepAliveMs);
   let closed: Promise<void> | null = null;
-  let isClosing = false;
+  const closing = new AbortController();
+  // Each event stream that is passed on to the leader listens.
+  setMaxListeners(0, closing.signal);
   app.addHook('onRequest', (_request, _reply, done) => {
-    done(isClosing ? new LoggerError('shutting-down') : undefined);
+    done(closing.signal.aborted ? new LoggerError('shutting-down') : undefined);
   });
   if (options.audit) auditRequests(app, options.audit, context.service);
   guard(app, options.access ?? null, {
@@ -101,10 +105,11 @@ export function createApi(options: ApiOptions): Api {
     },
     checkMs: context.bounds.timeoutCheckMs,
   });
+  passSearchesOn(app, context, closing.signal);
   routes(app, context);
 
   const close = async (deadlineMs: number): Promise<void> => {
-    isClosing = true;
+    closing.abort();
     liveReaders.stop();
     searchReaders.stop();
     searchFollowers.stop();

@@ -29,6 +29,8 @@ export { INT64 };
 
 export const NDJSON = 'application/x-ndjson';
 export const EVENTS = 'text/event-stream';
+/** The header field that asks a follower to pass a search on to the leader, if it can. */
+export const PREFER_LEADER = { prefer: 'leader' } as const;
 export const JSON_TYPE = 'application/json';
 export const PROBLEM = 'application/problem+json';
 /** One record batch, in the format of the log (docs/reference/on-disk-format.md). */
