@@ -126,6 +126,5 @@ export async function aggregate<Result>(
     timeoutMs: waitMs + requestTimeoutMs,
     consume,
   };
-  const leaderOnly = options.linearizable === true;
-  return (await connection.exchange(call, { signal, leaderOnly, repeatable: true })).value;
+  return (await connection.search(call, signal, options.linearizable === true)).value;
 }

@@ -9,7 +9,7 @@ import type { AddressInfo } from 'node:net';
 import { buffer } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 import { accessOf, Http, type HttpResponse } from '../../client/internal.ts';
-import { PROBLEM } from '../../contract/index.ts';
+import { PREFER_LEADER, PROBLEM } from '../../contract/index.ts';
 import { LoggerError, messageOf, problemOf } from '../../errors.ts';
 import { wholeNumber } from '../../lib/option-values.ts';
 import { type CommandContext, deadlineOf, type Given } from '../context.ts';
@@ -158,7 +158,10 @@ class PageProxy {
     const call = {
       method: request.method as 'GET',
       path: String(request.url).slice(this.prefix.length),
-      headers: Object.fromEntries(fields) as Record<string, string>,
+      headers: {
+        ...(Object.fromEntries(fields) as Record<string, string>),
+        ...(this.#loggers.length > 1 && PREFER_LEADER),
+      },
       toLogger: true,
       ...(request.method !== 'GET' && { body: await buffer(request) }),
     };
