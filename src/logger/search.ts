@@ -48,7 +48,10 @@ export function startSearches(parts: SearchParts, stack: AsyncDisposableStack): 
     log: out,
     reservedBytes: () => RESERVE_BYTES + log.headroomBytes,
     archive: parts.archive,
-    copyBlock: blocksFrom(transport),
+    copyBlock: blocksFrom(transport, () => {
+      const leadership = service.cluster.leadership();
+      return leadership.leading ? undefined : leadership.leader?.id;
+    }),
     erasure() {
       const erasure = erasureIn(log.tables.committed);
       // Until its first step is done, the log still serves the records that tombstones have deleted.
@@ -95,7 +98,7 @@ export function searchGauges({ read }: Instruments, searches: Pick<Searches, 'in
   read('search_index_bytes', 'Size of the search index on this volume', () => searches.index.sizeBytes);
   read(
     'search_unindexed_records',
-    'Records of indexed topics that searches must scan, including the last seconds of each partition',
+    'Records of indexed topics that searches must scan, including the last minutes of each partition',
     () => searches.index.lag,
   );
   read(

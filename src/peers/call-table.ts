@@ -1,6 +1,6 @@
 // All calls between loggers, with the shapes of their requests and replies. calls.ts carries them. Loggers of different versions work
 // together, so a kind keeps its shapes, and may only get fields that are optional.
-import { type Check, flag, listOf, nullable, object, oneOf, text, whole } from '../lib/shapes.ts';
+import { type Check, flag, listOf, nullable, object, oneOf, optional, text, whole } from '../lib/shapes.ts';
 import type { LogOffset, Wanted } from '../log/index.ts';
 
 /** Of one setting, as Kafka's clients ask for it. */
@@ -44,20 +44,26 @@ export interface CallTypes {
     request: Wanted & { readonly from: number };
     reply: { readonly base64: string; readonly isLast: boolean } | null;
   };
-  /** A logger with a gap in its search index asks for the block with this offset, from the byte `at` on. Null if the other one has none. */
+  /** A logger asks for the block of the search index with this offset, from the byte `at` on. Null if the other one has none. */
   'index-block': {
     request: {
       readonly version: number;
       readonly name: string;
       readonly offset: number;
       readonly at: number;
+      /** Only a request with a commit can get the reply `later`. */
+      readonly commit?: number;
+      readonly revision?: number;
     };
-    reply: {
-      readonly from: number;
-      readonly to: number;
-      readonly sizeBytes: number;
-      readonly base64: string;
-    } | null;
+    reply:
+      | 'later'
+      | {
+          readonly from: number;
+          readonly to: number;
+          readonly sizeBytes: number;
+          readonly base64: string;
+        }
+      | null;
   };
   /** The leader asks whether a logger's volume is done with the erasure that has this id. */
   'has-erased': { request: { readonly id: number }; reply: boolean };
@@ -79,6 +85,7 @@ const string: Check = (value) => typeof value === 'string';
 const list = (check: Check): Check => listOf(check, Number.POSITIVE_INFINITY);
 const anyObject = object({});
 
+const blockPart = object({ from: whole, to: whole, sizeBytes: whole, base64: string });
 const autoCreate = object({ kind: oneOf('auto-create'), topic: string });
 const configure = object({
   kind: oneOf('configure'),
@@ -103,8 +110,15 @@ export const CALL_SHAPES: Readonly<Record<CallKind, { readonly request: Check; r
     reply: nullable(object({ base64: string, isLast: flag })),
   },
   'index-block': {
-    request: object({ version: whole, name: text, offset: whole, at: whole }),
-    reply: nullable(object({ from: whole, to: whole, sizeBytes: whole, base64: string })),
+    request: object({
+      version: whole,
+      name: text,
+      offset: whole,
+      at: whole,
+      commit: optional(whole),
+      revision: optional(whole),
+    }),
+    reply: nullable((value) => value === 'later' || blockPart(value)),
   },
   'has-erased': { request: object({ id: whole }), reply: flag },
   'has-erased-keys': { request: object({ id: whole }), reply: flag },

@@ -95,9 +95,15 @@ export class Indexes {
   }
 
   /** Empty while the index cannot be checked because its last record is in a bucket that fails. A search may not need that bucket. */
-  async forSearch(partition: PartitionState, reader: PartitionReader): Promise<PartitionIndex> {
+  async forSearch(
+    partition: PartitionState,
+    reader: PartitionReader,
+    isTail = false,
+  ): Promise<PartitionIndex> {
     try {
-      return Object.assign(await this.of(partition, reader), { searchedMs: performance.now() });
+      const index = await this.of(partition, reader);
+      index.noteSearch(isTail);
+      return index;
     } catch (error) {
       if (!(error instanceof LoggerError) || !['bucket-unavailable', 'bucket-damaged'].includes(error.code))
         throw error;

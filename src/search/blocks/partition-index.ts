@@ -18,6 +18,11 @@ export function attempt<Result>(call: () => Result): Result | null {
 export const removeFile = (path: string): unknown =>
   attempt(() => rmSync(path, { recursive: true, force: true }));
 
+/** An index counts as searched for this long after a search. */
+const SEARCHED_MS = 5 * 60_000;
+/** One command or page makes several searches. Those within this time count as one. */
+const BURST_MS = 5000;
+
 export class PartitionIndex {
   readonly #directory: string;
   /** Without overlaps. */
@@ -28,6 +33,8 @@ export class PartitionIndex {
   floor = 0;
   /** When a search last began to use it, by `performance.now`. */
   searchedMs = Number.NEGATIVE_INFINITY;
+  /** The first and the last of the latest series of searches, without live tails. */
+  #series = { fromMs: 0, toMs: Number.NEGATIVE_INFINITY };
 
   constructor(directory: string) {
     this.#directory = directory;
@@ -48,6 +55,23 @@ export class PartitionIndex {
 
   get outdatedBlocks(): number {
     return this.blocks.reduce((sum, block) => sum + Number(isOutdated(block)), 0);
+  }
+
+  get isSearched(): boolean {
+    return performance.now() < this.searchedMs + SEARCHED_MS;
+  }
+
+  get isSearchedSteadily(): boolean {
+    const { fromMs, toMs } = this.#series;
+    return toMs - fromMs >= BURST_MS && performance.now() < toMs + SEARCHED_MS;
+  }
+
+  /** A live tail reads each new record once, before any logger has a block for it. */
+  noteSearch(isTail: boolean): void {
+    const nowMs = performance.now();
+    this.searchedMs = nowMs;
+    const { fromMs, toMs } = this.#series;
+    if (!isTail) this.#series = { fromMs: nowMs < toMs + SEARCHED_MS ? fromMs : nowMs, toMs: nowMs };
   }
 
   /** False once this very object has been removed or replaced. */

@@ -23,6 +23,7 @@ import type {
   EngineCalls,
   Hit,
   IndexState,
+  Later,
   ReadBatches,
   SearchRequest,
   Slice,
@@ -220,7 +221,7 @@ export class Searches {
   }
 
   /** For another logger. Null if there is no such block, or no thread. */
-  async blockPart(wanted: WantedBlock, at: number): Promise<BlockPart | null> {
+  async blockPart(wanted: WantedBlock, at: number): Promise<BlockPart | Later | null> {
     return (await this.#thread?.calls.call('blockPart', wanted, at).catch(() => null)) ?? null;
   }
 
@@ -354,6 +355,7 @@ export class Searches {
       reservedBytes: reservedBytes?.(),
       archive: archive?.place(),
       erasure: erasure?.(),
+      isFollower: !service.cluster.leadership().leading,
       isStrained: service.cluster.isFarBehind || isMemoryShort(),
     };
     const changed = this.#writtenSince(isPartial ? this.#updatedMs : 0);

@@ -7,24 +7,22 @@ import type { PartitionIndex } from '../blocks/partition-index.ts';
 import type { CopyBlock, IndexState, IndexUpdate, PartitionState, ReadBatches } from '../protocol/types.ts';
 import { PartitionReader } from '../records/reader.ts';
 import { buildBlock } from './build.ts';
-import { Copier } from './copier.ts';
-import { type Indexed, lagOf, newestOf, olderOf, type Plan } from './plan.ts';
+import { Copier, type Copy, type IndexedPartition } from './copier.ts';
+import { type Indexed, lagOf, lowOf, newestOf, olderOf, type Plan } from './plan.ts';
+import { Tails } from './tails.ts';
 
 /** A few new records get their block after so many updates, which come once a second. */
 const WAITED_UPDATES = 5;
 /** Each small block is encoded again when it is joined. So while records arrive and nobody searches them, they wait and grow this much more. */
 const UNSEARCHED_FACTOR = 12;
-const SEARCHED_MS = 5 * 60_000;
 /** For each update. Even the smallest block takes milliseconds, and hundreds of partitions may have a few new records. */
 const SHORT_BLOCKS_MAX = 4;
-/** Times `Sizes.firstRows`. A shorter gap is built in less time than another logger may take to answer. */
+/** For each update, the requests for tails that bring no block, and as many for gaps. Each costs the leader a little. */
+const VAIN_REQUESTS_MAX = 8;
+/** Times `Sizes.firstRows`. The leader builds a shorter gap in less time than another logger may take to answer. */
 const COPIED_GAP_FACTOR = 4;
 /** Retention and deletions are known at the next update, and a bucket reports its own trouble. */
 const PASSING = ['offset-gone', 'unknown-topic', 'not-ready', 'bucket-unavailable', 'bucket-damaged'];
-
-interface IndexedPartition extends Indexed {
-  readonly reader: PartitionReader;
-}
 
 /** The work on one update. */
 interface Pass {
@@ -32,6 +30,8 @@ interface Pass {
   served: IndexedPartition[];
   /** These wait for the next update. */
   readonly failed: Set<PartitionState>;
+  /** The leader has yet to fill the newest gap of these. */
+  readonly awaited: Set<PartitionState>;
   problem: string | null;
 }
 
@@ -46,7 +46,12 @@ export class Indexer {
   readonly #indexes: Indexes;
   readonly #read: ReadBatches;
   readonly #sizes: Sizes;
-  readonly #copier: Copier | undefined;
+  readonly copier: Copier;
+  readonly #tails: Tails;
+  /** The wanted partitions, also those that need no block. */
+  #wanted = new Map<PartitionIndex, PartitionState>();
+  /** The indexes that have failed in the last pass. */
+  #failed = new Set<PartitionIndex>();
   /** For how many updates a few new records have waited. */
   readonly #waited = new WeakMap<PartitionIndex, number>();
   /** The updates since the last one with new records. */
@@ -61,11 +66,17 @@ export class Indexer {
   isFillingGaps = false;
   #state: Omit<IndexState, 'sizeBytes' | 'indexed'> = { lag: 0, isIndexing: false, problem: null };
 
-  constructor(indexes: Indexes, read: ReadBatches, sizes?: Partial<Sizes>, copyBlock?: CopyBlock) {
+  constructor(
+    indexes: Indexes,
+    read: ReadBatches,
+    sizes?: Partial<Sizes>,
+    copyBlock: CopyBlock = async () => null,
+  ) {
     this.#indexes = indexes;
     this.#read = read;
     this.#sizes = { ...SIZES, ...sizes };
-    this.#copier = copyBlock && new Copier(copyBlock, COPIED_GAP_FACTOR * this.#sizes.firstRows);
+    this.copier = new Copier(copyBlock, COPIED_GAP_FACTOR * this.#sizes.firstRows);
+    this.#tails = new Tails(this.#sizes);
   }
 
   get state(): IndexState {
@@ -74,6 +85,17 @@ export class Indexer {
 
   get isWorking(): boolean {
     return this.#working !== null;
+  }
+
+  /** Whether a follower may wait for a block with this offset. */
+  willBuild(index: PartitionIndex, offset: number): boolean {
+    const partition = this.#wanted.get(index);
+    if (partition === undefined || this.#isFollower || this.#failed.has(index)) return false;
+    return offset >= lowOf({ partition, index });
+  }
+
+  get #isFollower(): boolean {
+    return this.#latest?.isFollower === true;
   }
 
   /** Resolves when nothing more is due. Does not reject. */
@@ -93,6 +115,7 @@ export class Indexer {
       const lag = (): number => pass.served.reduce((sum, one) => sum + lagOf(one), 0);
       this.#quietUpdates = lag() > this.#state.lag ? 1 : this.#quietUpdates + 1;
       this.#state = { ...this.#state, lag: lag() };
+      await this.#copyTails(pass);
       await this.#writeShort(pass);
       do {
         const written = [await this.#writeNewest(pass), await this.#writeOlder(pass)];
@@ -100,12 +123,14 @@ export class Indexer {
         this.#served = pass.served = pass.served.filter(needsBlocks);
         this.#state = { ...this.#state, lag: lag(), isIndexing, problem: pass.problem };
       } while (this.#state.isIndexing && update === this.#latest);
+      this.#failed = new Set(pass.served.flatMap((one) => (pass.failed.has(one.partition) ? one.index : [])));
     }
   }
 
   async #begin(updates: readonly IndexUpdate[]): Promise<Pass> {
-    const pass: Pass = { served: [], failed: new Set(), problem: null };
+    const pass: Pass = { served: [], failed: new Set(), awaited: new Set(), problem: null };
     const served = new Map(updates[0]?.isPartial ? this.#served.map((one) => [one.index, one]) : []);
+    const allWanted = updates[0]?.isPartial ? this.#wanted : new Map<PartitionIndex, PartitionState>();
     for (const { partitions, isPartial, wanted, erasure } of updates) {
       const kept = new Set(isPartial ? [] : this.#indexes.prune(partitions));
       const wantedIds = new Set(wanted);
@@ -115,12 +140,14 @@ export class Indexer {
         try {
           const reader = new PartitionReader(this.#read, partition);
           const one = { partition, index: await this.#indexes.of(partition, reader), reader };
+          if (wantedIds.has(partition.topicId)) allWanted.set(one.index, partition);
           if (wantedIds.has(partition.topicId) && needsBlocks(one)) served.set(one.index, one);
           if (loopShare.spent()) await loopShare.turn();
         } catch (error) {
           noteFailure(pass, partition, error);
         }
     }
+    this.#wanted = allWanted;
     pass.served = [...served.values()];
     this.#makeRoom(pass);
     return pass;
@@ -137,12 +164,34 @@ export class Indexer {
   }
 
   #patienceOf({ index }: Indexed): number {
-    const isSearched = performance.now() < index.searchedMs + SEARCHED_MS;
-    return isSearched || this.#quietUpdates >= WAITED_UPDATES ? 1 : UNSEARCHED_FACTOR;
+    return index.isSearched || this.#quietUpdates >= WAITED_UPDATES ? 1 : UNSEARCHED_FACTOR;
   }
 
   #isShort(served: Indexed, { sizeBytes }: { sizeBytes: number }): boolean {
     return sizeBytes < this.#patienceOf(served) * this.#sizes.tailBytes;
+  }
+
+  async #copyTails(pass: Pass): Promise<void> {
+    const isQuiet = this.#quietUpdates >= WAITED_UPDATES;
+    let vainRequests = 0;
+    for (const served of this.#tails.dueOf(pass.served, this.#isFollower, isQuiet)) {
+      if (!(await this.#copyTail(pass, served))) vainRequests += 1;
+      if (vainRequests === VAIN_REQUESTS_MAX) return;
+    }
+  }
+
+  /** Returns whether the leader had a block. */
+  async #copyTail(pass: Pass, served: IndexedPartition): Promise<boolean> {
+    for (let hasCopied = false; ; hasCopied = true) {
+      const tail = this.#tails.copiedOf(served);
+      if (tail === null) return hasCopied;
+      const isCopied = await this.#add(pass, served, async () => {
+        const copy = await this.copier.fromLeader(served, tail.from);
+        this.#tails.noteAnswer(served, copy === null);
+        return copy;
+      });
+      if (!isCopied) return hasCopied;
+    }
   }
 
   /** Each search parses the records without a block, so those go first that have cost the most. */
@@ -151,7 +200,9 @@ export class Indexer {
       const plan = newestOf(served, this.#sizes);
       const waited = plan && this.#isShort(served, plan) ? (this.#waited.get(served.index) ?? 0) + 1 : 0;
       this.#waited.set(served.index, waited);
-      return plan === null || waited < this.#patienceOf(served) * WAITED_UPDATES
+      return plan === null ||
+        waited < this.#patienceOf(served) * WAITED_UPDATES ||
+        this.#tails.isLeftToLeader(served)
         ? []
         : { served, cost: waited * (plan.to - plan.from) };
     });
@@ -166,7 +217,7 @@ export class Indexer {
   async #writeNewest(pass: Pass): Promise<boolean> {
     let hasWritten = false;
     for (const served of pass.served) {
-      const plan = newestOf(served, this.#sizes);
+      const plan = this.#tails.isLeftToLeader(served) ? null : newestOf(served, this.#sizes);
       if (plan && !this.#isShort(served, plan) && (await this.#write(pass, served, plan))) hasWritten = true;
     }
     return hasWritten;
@@ -175,22 +226,38 @@ export class Indexer {
   /** One block, in the newest gap of all partitions. */
   async #writeOlder(pass: Pass): Promise<boolean> {
     const gaps = pass.served.flatMap((served) => {
-      const plan = pass.failed.has(served.partition) ? null : olderOf(served);
+      const plan =
+        pass.failed.has(served.partition) || pass.awaited.has(served.partition) ? null : olderOf(served);
       return plan === null ? [] : { served, plan };
     });
     const [newest] = gaps.sort((a, b) => b.plan.logMs - a.plan.logMs);
-    this.isFillingGaps = newest !== undefined;
-    if (newest !== undefined) await this.#write(pass, newest.served, newest.plan, this.#copier);
-    return newest !== undefined;
+    this.isFillingGaps = newest !== undefined || pass.awaited.size > 0;
+    if (newest === undefined || pass.awaited.size === VAIN_REQUESTS_MAX) return false;
+    const { served, plan } = newest;
+    await this.#add(pass, served, async () => {
+      const copy = await this.copier.forGap(served, plan.to - 1, this.#isFollower);
+      if (copy === 'later') pass.awaited.add(served.partition);
+      return copy ?? buildBlock(served.partition, served.reader, plan, this.#sizes);
+    });
+    return true;
   }
 
-  async #write(pass: Pass, served: IndexedPartition, plan: Plan | null, copier?: Copier): Promise<boolean> {
-    if (plan === null || pass.failed.has(served.partition)) return false;
+  #write(pass: Pass, served: IndexedPartition, plan: Plan | null): Promise<boolean> {
+    return this.#add(
+      pass,
+      served,
+      async () => plan && buildBlock(served.partition, served.reader, plan, this.#sizes),
+    );
+  }
+
+  /** Returns whether `make` has given a block, and that is in the index. */
+  async #add(pass: Pass, served: IndexedPartition, make: () => Promise<Copy>): Promise<boolean> {
+    if (pass.failed.has(served.partition)) return false;
     const beforeBytes = served.index.sizeBytes;
     try {
-      const copy = copier && (await copier.blockAt(served, served.reader, plan.to - 1));
-      const { head, bytes } = copy ?? (await buildBlock(served.partition, served.reader, plan, this.#sizes));
-      served.index.add(head, bytes);
+      const block = await make();
+      if (block === null || block === 'later') return false;
+      served.index.add(block.head, block.bytes);
     } catch (error) {
       noteFailure(pass, served.partition, error);
       return false;

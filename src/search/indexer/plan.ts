@@ -33,7 +33,7 @@ const ESTIMATED_FILL = 0.97;
 const HOUR_MS = 3_600_000;
 
 /** Records below it are left to archiver.ts. */
-const lowOf = ({ partition, index }: Indexed): number =>
+export const lowOf = ({ partition, index }: Indexed): number =>
   Math.max(partition.first, partition.localFirst, index.floor);
 
 export function lagOf(indexed: Indexed): number {

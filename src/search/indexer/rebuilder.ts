@@ -9,12 +9,15 @@ import { isOutdated } from '../blocks/revision.ts';
 import type { IndexUpdate, PartitionState, ReadBatches } from '../protocol/types.ts';
 import { PartitionReader } from '../records/reader.ts';
 import { buildBlock } from './build.ts';
+import type { Copier } from './copier.ts';
+import { lowOf } from './plan.ts';
 
 /** A block that has failed waits for the first of these times, and then twice as long after each failure. */
 const RETRY_MS = { first: 2000, max: 10 * 60_000 } as const;
 /** Beside other work, a rebuild pauses so many times as long as it has worked. It never stops, since it makes searches faster. */
 const PAUSE_FACTOR = 4;
 const PAUSE_MS_MAX = 1000;
+const AWAITED_MS = 5000;
 
 /** A reader that lets other work go first. Its caller works between two reads. */
 export function givingWay(read: ReadBatches, isBusy: () => boolean): ReadBatches {
@@ -34,6 +37,7 @@ export interface RebuilderParts {
   readonly sizes: Sizes;
   /** Whether blocks that are missing are being written. They come first. */
   readonly isIndexing: () => boolean;
+  readonly copier: Copier;
 }
 
 interface Outdated {
@@ -45,6 +49,8 @@ interface Outdated {
 export class Rebuilder {
   readonly #parts: RebuilderParts;
   readonly #retries = new WeakMap<Block, { readonly atMs: number; readonly waitMs: number }>();
+  /** Until when a follower leaves a partition to the leader, before it asks again. */
+  readonly #awaitedMs = new WeakMap<PartitionIndex, number>();
   #latest: IndexUpdate | null = null;
   #working: Promise<void> | null = null;
 
@@ -54,6 +60,11 @@ export class Rebuilder {
 
   get isWorking(): boolean {
     return this.#working !== null;
+  }
+
+  /** Whether a follower may wait for the replacement of this outdated block. */
+  willRebuild(block: Block): boolean {
+    return !this.#latest?.isFollower && !this.#latest?.isStrained && !this.#retries.has(block);
   }
 
   /** Resolves when nothing more is due. Does not reject. */
@@ -93,9 +104,10 @@ export class Rebuilder {
       .sort((one, other) => other.block.lastLogMs - one.block.lastLogMs || other.block.to - one.block.to);
   }
 
-  async #attempt(outdated: Outdated, { reservedBytes }: IndexUpdate): Promise<boolean> {
+  async #attempt(outdated: Outdated, update: IndexUpdate): Promise<boolean> {
     try {
-      await this.#rebuild(outdated, reservedBytes);
+      if (!(await this.#isLeftToLeader(outdated, update)))
+        await this.#rebuild(outdated, update.reservedBytes);
       return true;
     } catch {
       const { block } = outdated;
@@ -103,6 +115,31 @@ export class Rebuilder {
       this.#retries.set(block, { atMs: performance.now() + waitMs, waitMs });
       return false;
     }
+  }
+
+  /**
+   * The leader's blocks may be cut at other offsets, so a copy opens a gap, whose copy opens the next one. A follower therefore waits until
+   * the leader has replaced the partition's oldest block, which is its last. It copies that one, and the indexer fills the gaps.
+   */
+  async #isLeftToLeader({ partition, index, block }: Outdated, update: IndexUpdate): Promise<boolean> {
+    const { indexes, read, copier } = this.#parts;
+    if (!update.isFollower || index.isSearchedSteadily) return false;
+    if (performance.now() < (this.#awaitedMs.get(index) ?? 0)) return true;
+    const low = lowOf({ partition, index });
+    const oldest = index.blocks.find((one) => isOutdated(one) && one.to > low);
+    if (oldest === undefined || block.to <= low || !update.wanted.includes(partition.topicId)) return false;
+    const reader = new PartitionReader(read, partition);
+    const copy = await copier.fromLeader({ partition, index, reader }, Math.max(low, oldest.from));
+    if (copy === null) return false;
+    if (copy !== 'later' && index.has(oldest)) {
+      const beforeBytes = index.sizeBytes;
+      index.add(copy.head, copy.bytes);
+      indexes.makeRoom(update.reservedBytes, index.sizeBytes - beforeBytes);
+      // Without a gap, the next block can follow at once.
+      if (index.list.at(copy.head.to) !== null) return true;
+    }
+    this.#awaitedMs.set(index, performance.now() + AWAITED_MS);
+    return true;
   }
 
   async #rebuild({ partition, index, block }: Outdated, reservedBytes?: number): Promise<void> {

@@ -309,7 +309,14 @@ export interface WantedBlock {
   readonly version: number;
   readonly name: string;
   readonly offset: number;
+  /** A follower states its commit. It can wait for a block that the leader has yet to write, or that ends above this offset. */
+  readonly commit?: number;
+  /** If set, only the leader is asked, and only for a block of this revision of the parser. */
+  readonly revision?: number;
 }
+
+/** The leader's answer if the follower should ask again, instead of building the block. */
+export type Later = 'later';
 
 /** Some bytes of a block's file, with the offsets and the size of the whole block. */
 export interface BlockPart {
@@ -320,7 +327,7 @@ export interface BlockPart {
 }
 
 /** Resolves with the file of another logger, or with null if none has one. */
-export type CopyBlock = (wanted: WantedBlock) => Promise<Uint8Array | null>;
+export type CopyBlock = (wanted: WantedBlock) => Promise<Uint8Array | Later | null>;
 
 export interface IndexUpdate {
   /** Undefined while the log has no backup. */
@@ -335,6 +342,8 @@ export interface IndexUpdate {
   readonly reservedBytes?: number | undefined;
   /** Set while the logger catches up or is short of memory. No rebuild of an outdated block begins then. */
   readonly isStrained?: boolean;
+  /** Set unless this logger leads. */
+  readonly isFollower?: boolean;
   /** The id of the last erasure that `partitions` reflect. */
   readonly erasure?: number | undefined;
 }
@@ -377,7 +386,7 @@ export interface EngineCalls {
   /** `batches` has those of several partitions, with these sizes. Null for batches that cannot be decoded. */
   batchTimes(batches: Uint8Array, sizes: readonly number[]): Promise<(FoundTimes | null)[]>;
   /** For another logger, from the byte `at` on. */
-  blockPart(wanted: WantedBlock, at: number): Promise<BlockPart | null>;
+  blockPart(wanted: WantedBlock, at: number): Promise<BlockPart | Later | null>;
   /** Frees the garbage of earlier work, unless more is in progress. */
   shrink(): Promise<void>;
 }

@@ -41,6 +41,7 @@ import type {
   Hit,
   IndexState,
   IndexUpdate,
+  Later,
   PartitionState,
   Range,
   ReadBatches,
@@ -135,7 +136,13 @@ export class Engine implements EngineCalls {
     const sizes = { ...SIZES, ...options.sizes };
     const readSlowly = givingWay(read, () => this.#searches.size > 0 || this.indexer.isWorking);
     const isIndexing = (): boolean => this.indexer.isFillingGaps;
-    this.rebuilder = new Rebuilder({ indexes: this.#indexes, read: readSlowly, sizes, isIndexing });
+    this.rebuilder = new Rebuilder({
+      indexes: this.#indexes,
+      read: readSlowly,
+      sizes,
+      isIndexing,
+      copier: this.indexer.copier,
+    });
     if (calls === undefined) return;
     const archive = new Archive(calls, this.#indexes);
     this.#archive = archive;
@@ -166,6 +173,7 @@ export class Engine implements EngineCalls {
     const verdictsOf = remembered((one: Query) => this.#verdicts.of(request.caller ?? '', one));
     const doubts = new Doubts(request);
     const { seesPodStates = false } = request;
+    const isTail = request.output.kind === 'rows' && !request.isBackward;
     const partitions: WalkParts[] = [];
     if (request.ranges.some(({ low, partition }) => low < partition.localFirst))
       await this.#archive?.listed();
@@ -175,7 +183,7 @@ export class Engine implements EngineCalls {
         range.partition,
       );
       const { partition } = range;
-      const local = await this.#indexes.forSearch(partition, reader);
+      const local = await this.#indexes.forSearch(partition, reader, isTail);
       const index = this.#searchedIndexOf(partition, local);
       partitions.push({ request, query, range, reader, index, verdictsOf, witness: doubts, seesPodStates });
     }
@@ -327,8 +335,10 @@ export class Engine implements EngineCalls {
     this.#searches.delete(id);
   }
 
-  async blockPart(wanted: WantedBlock, at: number): Promise<BlockPart | null> {
-    return blockPartOf(this.#indexes, wanted, at);
+  async blockPart(wanted: WantedBlock, at: number): Promise<BlockPart | Later | null> {
+    return blockPartOf(this.#indexes, wanted, at, (index, block) =>
+      block === null ? this.indexer.willBuild(index, wanted.offset) : this.rebuilder.willRebuild(block),
+    );
   }
 
   async shrink(): Promise<void> {

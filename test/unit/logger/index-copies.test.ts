@@ -18,8 +18,12 @@ function copying(peers) {
     if (at === 0) asked.push(id);
     return peers[id](at);
   };
-  const copy = blocksFrom({ calls: { call }, connectedIds: () => Object.keys(peers) }, () => clock.ms);
-  return { asked, clock, copy: () => copy(WANTED) };
+  const copy = blocksFrom(
+    { calls: { call }, connectedIds: () => Object.keys(peers) },
+    () => 'leader',
+    () => clock.ms,
+  );
+  return { asked, clock, copy: (more = {}) => copy({ ...WANTED, ...more }) };
 }
 
 test('a block comes in parts, and the next one from the same logger', async () => {
@@ -44,3 +48,20 @@ for (const [what, reply] of Object.entries({
   test(`a block that ${what} gives no copy`, async () => {
     assert.equal(await copying({ peer: reply }).copy(), null);
   });
+
+test('a block of a given revision comes only from the leader, and any other first from the leader', async () => {
+  const { asked, copy } = copying({ other: partAt, leader: () => null });
+  assert.deepEqual([await copy({ revision: 4 }), await copy(), await copy()], [null, FILE, FILE]);
+  assert.deepEqual(asked, ['leader', 'leader', 'other', 'leader', 'other']);
+});
+
+test('a follower waits only for the leader, and only if no other logger has the block', async () => {
+  assert.equal(await copying({ leader: () => 'later', other: () => null }).copy(), 'later');
+  assert.deepEqual(await copying({ leader: () => 'later', other: partAt }).copy(), FILE);
+  assert.equal(await copying({ leader: () => null, other: () => 'later' }).copy(), null);
+});
+
+test('a block that the leader joins during the copy is asked for again', async () => {
+  const leader = (at) => ({ ...partAt(at), to: at === 0 ? 9 : 20 });
+  assert.equal(await copying({ leader }).copy(), 'later');
+});
