@@ -74,7 +74,12 @@ const search: Row = {
       'short',
       perPod(loggers('search_unindexed_records')),
     ),
-    graph('Size of the index', 'Each logger builds its own.', 'bytes', perPod(loggers('search_index_bytes'))),
+    graph(
+      'Size of the index',
+      'Followers copy it from the leader.',
+      'bytes',
+      perPod(loggers('search_index_bytes')),
+    ),
   ],
 };
 

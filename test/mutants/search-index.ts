@@ -3,10 +3,13 @@ import { mutantsOf, unit } from './faults.ts';
 
 const CANDIDATES = 'src/search/scan/candidates.ts';
 const COPIER = 'src/search/indexer/copier.ts';
+const TAILS = 'src/search/indexer/tails.ts';
 const SLOTS = 'src/search/summaries/slots.ts';
 const SUMMARY = 'src/search/summaries/summary.ts';
 
 const periods = unit('search/periods');
+const followers = unit('search/followers');
+const copies = { tests: ['test/compat/rebuild-copies.test.ts'] };
 const askedWith = (field: string) =>
   [COPIER, 'nameOf(partition)', `nameOf({ ...partition, ${field} })`, unit('search/copier')] as const;
 
@@ -14,6 +17,38 @@ export const INDEX_MUTANTS = mutantsOf({
   'copy: a block is asked for under its name from before an erasure': askedWith('erasedBelow: 0'),
   'copy: a block is asked for under its name from before an erasure of keys': askedWith('keysErasedBy: 0'),
   'copy: a block is asked for without the pattern of its topic': askedWith('reading: null'),
+  'copy: a damaged block is copied again': [COPIER, 'spent.add({ from, to });', '', followers],
+  'copy: a useless block is asked for again at once': [
+    COPIER,
+    'performance.now() + PAUSE_MS',
+    '0',
+    followers,
+  ],
+  "copy: a block is sent beyond the follower's commit": [COPIER, 'to > (commit ?? to)', 'false', followers],
+  'copy: a new block may have another revision': [
+    COPIER,
+    ' || revisionOf(copy.bytes) !== PARSER_REVISION',
+    '',
+    copies,
+  ],
+  'copy: only each tail is bounded, and not their sum': [
+    TAILS,
+    'isLarge = leftBytes',
+    'isLarge = sizeBytes',
+    followers,
+  ],
+  'copy: a follower waits for a leader that is far behind': [
+    TAILS,
+    'performance.now() + BEHIND_MS',
+    '0',
+    followers,
+  ],
+  'copy: a follower that is searched steadily waits': [
+    TAILS,
+    'served.index.isSearchedSteadily',
+    'false',
+    followers,
+  ],
   "period: a summary's ends a millisecond late": [SUMMARY, '>= period.untilMs', '> period.untilMs', periods],
   "period: a summary's begins a millisecond early": [
     SUMMARY,

@@ -48,9 +48,14 @@ export function topicOf() {
 }
 
 /** A logger that can change its version. `shared` is another one's bucket. */
-export function memberOf(topic, shared = undefined) {
+export function memberOf(topic, shared = undefined, copyBlock = undefined) {
   const folder = mkdtempDisposableSync(`${tmpdir()}/dlog-rebuild-`);
-  const options = { directory: folder.path, sizes: { ...SIZES }, ...(shared && { archive: shared }) };
+  const options = {
+    directory: folder.path,
+    sizes: { ...SIZES },
+    copyBlock,
+    ...(shared && { archive: shared }),
+  };
   const logger = loggerOf(topic, options);
   const archive = shared ?? logger.archive;
   const updateOf = (more) => ({ partitions: topic.partitions.map(stateOf), wanted: [], ...more });
