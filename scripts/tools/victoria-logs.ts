@@ -1,22 +1,32 @@
-// The program that `npm run bench -- search` compares the loggers with.
+// The programs that `npm run bench` compares the loggers and the collector with.
 import { findTool } from '../../src/stack/tools/tool.ts';
 import { runGo } from './go.ts';
 
 const VICTORIA_LOGS_VERSION = 'v1.52.2';
 
-export const findVictoriaLogs = (): Promise<string> =>
+const find = (command: string, variable: string, install: string): Promise<string> =>
   findTool({
-    command: 'victoria-logs',
-    variable: 'VICTORIA_LOGS_BIN',
-    install: 'VictoriaLogs (https://docs.victoriametrics.com/victorialogs/quickstart)',
+    command,
+    variable,
+    install,
     sources: [
       {
         name: 'its Go module',
-        directory: `victoria-logs-${VICTORIA_LOGS_VERSION}`,
+        directory: `${command}-${VICTORIA_LOGS_VERSION}`,
         async fetch(directory) {
-          const main = `github.com/VictoriaMetrics/VictoriaLogs/app/victoria-logs@${VICTORIA_LOGS_VERSION}`;
+          const main = `github.com/VictoriaMetrics/VictoriaLogs/app/${command}@${VICTORIA_LOGS_VERSION}`;
           await runGo(['install', main], { GOBIN: directory });
         },
       },
     ],
   });
+
+export const findVictoriaLogs = (): Promise<string> =>
+  find(
+    'victoria-logs',
+    'VICTORIA_LOGS_BIN',
+    'VictoriaLogs (https://docs.victoriametrics.com/victorialogs/quickstart)',
+  );
+
+export const findVlagent = (): Promise<string> =>
+  find('vlagent', 'VLAGENT_BIN', 'vlagent (https://docs.victoriametrics.com/victorialogs/vlagent)');

@@ -30,6 +30,7 @@ import { tableExport } from './pods/export.ts';
 import { growth } from './pods/growth.ts';
 import { history } from './pods/history.ts';
 import { ingestCost } from './pods/ingest.ts';
+import { wholePath } from './pods/path/work.ts';
 import { repeats } from './pods/repeats.ts';
 import { scans } from './pods/scans.ts';
 import { search } from './pods/search.ts';
@@ -237,6 +238,7 @@ const WORKS: { readonly [Name in keyof Results]: () => Promise<Results[Name]> } 
     }),
   trouble: () => trouble(podsText('1000')),
   collector: () => collector(podsText('20'), whole('seconds', SECONDS, '20')),
+  path: () => wholePath(podsText('100')),
   export: () => tableExport(podsText('1000')),
   ingest: () => ingestCost(podsText('200')),
   capacity: () => capacity(podsText('300'), whole('seconds', SECONDS, '60')),

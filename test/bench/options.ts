@@ -30,6 +30,7 @@ const USAGE = `usage: npm run bench -- WORK [--json] [flags]
                                                              beside consumers, backups and searches; needs Java and Python
   trouble     [--megabytes N] [--logs FOLDER]                the list of workloads in trouble, with N MB in two hours and with a tenth
   collector   [--megabytes N] [--seconds N] [--logs DIR]     the collector's cost, and its fairness in a flood; builds for minutes, once
+  path        [--megabytes N] [--logs FOLDER]                the collector and three loggers, beside vlagent and three VictoriaLogs
   export      [--megabytes N] [--logs FOLDER]                their export from a bucket to Parquet, by one worker and by two
   arrival     [--megabytes N] [--only pino,pods]             the disk that lines take if they arrive in small pieces
   packing     [--mebibytes N]                                bytes written twice when a tenth of the log is kept
@@ -54,7 +55,7 @@ const USAGE = `usage: npm run bench -- WORK [--json] [flags]
 Without a work, it measures throughput, latency and failover in about a minute.
 The first seconds of each work are not counted: 3, or --warmup.
 --json prints one object a run; --write puts each table into the page as soon as it is measured.
---logs makes the pods replay the *.log files of a folder, in place of generated text.
+--logs makes the pods replay the *.log files of a folder, in place of generated text. For path, it is a copy of /var/log/pods, and is read whole.
 --peer measures another product in place of the loggers. It is downloaded on first use.
 --release last measures the last release's loggers, except in failover, and in throughput also its client.
 BASELINE=…/checkout makes compare use another built checkout in place of the last release.

@@ -21,6 +21,7 @@ import { exportReport } from './pods/export.ts';
 import { growthReport } from './pods/growth.ts';
 import { historyReport } from './pods/history.ts';
 import { ingestReport } from './pods/ingest.ts';
+import { wholePathReport } from './pods/path/work.ts';
 import { repeatsReport } from './pods/repeats.ts';
 import { scansReport } from './pods/scans.ts';
 import { searchReport } from './pods/search.ts';
@@ -306,6 +307,7 @@ const REPORTS = {
   silent: silentReport,
   trouble: troubleReport,
   collector: collectorReport,
+  path: wholePathReport,
   export: exportReport,
   ingest: ingestReport,
   capacity: capacityReport,

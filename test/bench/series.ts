@@ -69,6 +69,7 @@ export const SERIES: Readonly<Record<string, Series>> = {
     bucket: five('bucket --mebibytes 200'),
     volume: ['volume'],
     collector: ['collector'],
+    path: ['path'],
     export: ['export --megabytes 100'],
     groups: ['compare --only groups'],
     overload: five('overload --seconds 8'),

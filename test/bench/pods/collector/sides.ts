@@ -63,7 +63,8 @@ const MINIMAL_OBJECTS = [
   },
 ];
 
-async function podOf(kind: Kind, root: string, api: string) {
+/** Reads the folder `pods` in `root`. */
+export async function podOf(kind: Kind, root: string, api: string) {
   const directory = await mkdtemp(join(root, 'state-'));
   const place = { directory, logsDirectory: join(root, 'pods'), api, onOutput: () => {} };
   if (kind === 'minimal') {
