@@ -9,7 +9,7 @@ import { FAILOVER_RECORD_BYTES, strike } from '../gaps.ts';
 import { median, quantiles } from '../numbers.ts';
 import type { Report } from '../reports.ts';
 import type { Rig } from '../rig.ts';
-import { type Ask, sum } from '../search/work.ts';
+import { type Ask, foundBy, sum } from '../search/work.ts';
 import { shown } from '../table.ts';
 import { threadsMs } from '../usage.ts';
 import { SteadyLines } from '../volume/steady.ts';
@@ -83,8 +83,8 @@ class Searchers implements AsyncDisposable {
         const [asked, nextMs] = [this.#logger, performance.now() + everyMs];
         const all = asks(loggerAt(asked.api, ALL_TOPICS, terms), terms);
         try {
-          const ask = all[turn % all.length];
-          if ((await ask()) > 0) this.answered += 1;
+          // A search that has reached its time limit has worked all the time.
+          if ((await foundBy(all[turn % all.length])) !== 0) this.answered += 1;
         } catch (error) {
           if (!this.#killed.has(asked)) this.#error ??= error;
           await sleep(RETRY_MS);
