@@ -1,5 +1,6 @@
 // The worst cases of all that is neither an append, a read nor about groups. They meet hundreds of topics and all the producers that a
 // log remembers.
+import { LINE_ERASURE_LIMITS } from '../../../src/contract/index.ts';
 import { PRODUCERS_MAX } from '../../../src/log/tables/producers.ts';
 import { batchOf } from '../../support/kafka-batches.ts';
 import { produce } from './appends.ts';
@@ -88,6 +89,15 @@ export const OTHER_CASES: readonly WorstCase[] = [
   command('members', 'PUT /api/v1/members'),
   command('backup', 'POST /api/v1/backups'),
   command('erase', 'POST /api/v1/erasure'),
+  command('erase-lines', 'POST /api/v1/erasure/lines'),
+  // The whole list is checked before its length.
+  worst('http-erase-lines-plan', ['POST /api/v1/erasure/lines/plan'], '400', (target, scale) => {
+    const offsets = Array.from({ length: scale * LINE_ERASURE_LIMITS.lines + 1 }, (_, at) => at);
+    return target.http('POST', '/api/v1/erasure/lines/plan', {
+      body: JSON.stringify({ lines: [{ topic: 'absent', topicId: NO_ID, partition: 0, offsets }] }),
+      headers: { 'content-type': 'application/json' },
+    });
+  }),
   gets('erasure', ['/api/v1/erasure']),
   worst('http-erasure-plan', ['GET /api/v1/erasure/plan'], '404', (target) =>
     target.http('GET', '/api/v1/erasure/plan?topic=absent&through=0'),
