@@ -103,18 +103,21 @@ const HAS_MARK = new RegExp(MARK);
 /** A mark, unless it ends the name of a member of JSON. */
 const HAS_VALUE = new RegExp(raw`${MARK}c|${MARK}[fpt](?!\n":)`);
 
-/** Masks what has a known shape, and marks the names. */
-function findingRules(presets: readonly Preset[], fields: readonly string[]): Rule[] {
+/** The first list masks what has a known shape, and the second marks the names. */
+function findingRules(presets: readonly Preset[], fields: readonly string[]): Rule[][] {
   const markName = ([key, name]: Keyed, kind: string): Rule =>
     rule(key, raw`((?i:${name}))([^\w.-])`, between(MARK + kind));
   const all = (kind: keyof Preset): Keyed[] => presets.flatMap((preset) => preset[kind]);
   const names = fields.map((field) => field.toLowerCase().replaceAll(/[-_.]/g, '[-_.]?')).join('|');
-  return [
+  const shapes = [
     ...all('whole').map(([key, source]) => rule(key, source, hide)),
     ...all('c').map(([key, source]) => rule(key, source, (group) => `${group(0)}${MARK}c`)),
+  ];
+  const marking = [
     ...(names === '' ? [] : [markName([new RegExp(names, 'i'), names], 'f')]),
     ...(['p', 't', 'w'] as const).flatMap((kind) => all(kind).map((name) => markName(name, kind))),
   ];
+  return [shapes, marking].filter((list) => list.length > 0);
 }
 
 const expanded = (source: string): string =>
@@ -250,14 +253,17 @@ export function createMask({ presets, fields, expressions }: MaskSettings, repor
   const finding = findingRules([...new Set(presets)].map(presetOf), fields);
   const own = expressions.map(expressionRule);
   if (finding.length === 0 && own.length === 0) return (text) => text;
-  const keys = combined(finding.map(({ key }) => key));
+  // Most lines with a key have only a name, which spares them the many keys of the shapes.
+  const stages = finding.map((list) => ({ list, keys: combined(list.map(({ key }) => key)) }));
   const judging = presets.length > 0 ? [...PRESET_RULES, ...MEMBER_RULES] : MEMBER_RULES;
   const ownWithQuote = own.filter(({ source }) => source.includes('"'));
   const instructions = own.reduce((sum, { pattern }) => sum + (pattern?.instructions ?? 0), 0);
   const ownPerChar = Math.min(STEPS.perInstruction * instructions, STEPS.ownPerCharMax);
 
   function mask(original: string, budget: Budget): string {
-    let text = keys.some((key) => key.test(original)) ? apply(finding, original, budget) : original;
+    let text = original;
+    for (const { list, keys } of stages)
+      if (keys.some((key) => key.test(text))) text = apply(list, text, budget);
     if (text === original && apply(own, original, budget) === original) return original;
     const wasJson = isJson(original);
     const hasMarks = finding.length > 0 && HAS_MARK.test(text);
