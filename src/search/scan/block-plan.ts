@@ -20,6 +20,8 @@ import type { Verdicts } from './verdicts.ts';
 export interface IndexSink {
   /** Takes those of the rows with YES that it can answer from the columns, and sets their verdicts to NO. The others are read. */
   takeRows?(block: OpenBlock, mask: Uint8Array, range: Range): void;
+  /** Asked after each read. True if what was read may let `takeRows` take rows of the block that it has left before. */
+  wantsRowsAgain?(): boolean;
   /** `takeRows` takes most rows, so it pays to test the unsure lines first. */
   readonly countsRows?: boolean;
   /** Takes all lines in the period of the streams with YES, or none of them and returns false. No stream is unsure. */

@@ -269,7 +269,17 @@ export class Walk {
     await this.#left.step(span, candidates, (records, recordIndexes) =>
       this.#take(records, recordIndexes, sink),
     );
-    this.#state = candidates === null ? IDLE : this.#readOrLeave(candidates);
+    this.#state = candidates === null ? IDLE : this.#readOrLeave(this.#withoutTaken(candidates, sink));
+  }
+
+  /** Offers the sink the rows that are left, if it wants them and all are sure. */
+  #withoutTaken(candidates: Candidates, sink: Sink): Candidates {
+    if (candidates.hasUnsure || !sink.wantsRowsAgain?.() || !this.#left.hasLeft(candidates))
+      return candidates;
+    const mask = candidates.maskIn(this.#left);
+    // If that fails, the rows are read.
+    this.#withBlock(candidates.block, (open) => giveRows(sink, open, mask, this.#parts));
+    return new Candidates(candidates.block, mask, candidates.period);
   }
 
   async #testLines({ candidates, mask, untested }: Testing, sink: Sink): Promise<void> {
