@@ -63,7 +63,7 @@ function termFilterOf(term: Term): StreamFilter {
 
 function compile(syntax: Syntax): StreamFilter {
   if ('operands' in syntax) {
-    const operands = syntax.operands.map(compile);
+    const operands = syntax.operands.map((operand) => compiled(operand));
     return {
       filter: (summary) => joined(syntax.kind === 'and', operands, ({ filter }) => filter(summary)),
       selects: operands.some(({ selects }) => selects),
@@ -76,7 +76,8 @@ function compile(syntax: Syntax): StreamFilter {
   return { ...operand, filter: (summary) => opposite(operand.filter(summary)) };
 }
 
-const compiled = remembered(compile);
+/** The scans of the trouble list share parts of their queries. */
+const compiled: (syntax: Syntax) => StreamFilter = remembered(compile);
 
 /** The query must be valid. */
 export const streamFilterOf = (syntax: Syntax | undefined): StreamFilter =>

@@ -12,8 +12,12 @@ export interface Episode {
 const EVENTS_PAUSE = { ms: 35 * MINUTE_MS, factor: 3, msMax: 180 * MINUTE_MS } as const;
 
 /** The buckets that have any, the newest first. */
-export const filledIn = (series: Series): number[] =>
-  [...series.keys()].filter((bucket) => series[bucket] !== 0).reverse();
+export function filledIn(series: Series): number[] {
+  const filled: number[] = [];
+  for (let bucket = series.length - 1; bucket >= 0; bucket -= 1)
+    if (series[bucket] !== 0) filled.push(bucket);
+  return filled;
+}
 
 /** The latest Events that follow each other without an unusual pause. */
 export function recurrenceIn(series: Series | undefined, timeline: Timeline): Episode | null {

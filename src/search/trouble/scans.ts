@@ -1,4 +1,5 @@
 // The two ways in which the rules look at the log: counts, and the newest few lines. Both work in slices, and end at a deadline.
+import { LRUCache } from 'lru-cache';
 import { LoggerError } from '../../errors.ts';
 import { type Aggregator, newestFirst } from '../aggregate/aggregator.ts';
 import { isSourceField } from '../fields/source.ts';
@@ -56,12 +57,20 @@ function selectsCluster(syntax: Syntax): boolean {
   return syntax.kind !== 'check' && syntax.field === 'cluster';
 }
 
+const PARSED_MAX = 64;
+
+const parsedBy = (parse: (text: string) => Syntax): LRUCache<string, Syntax> =>
+  new LRUCache({ max: PARSED_MAX, memoMethod: (text) => parse(text) });
+
 export class Scans {
   /** Not by their ranges: a walk in the bucket divides its range into new ones. */
   readonly #partitions: ReadonlyMap<PartitionState, WalkParts>;
   readonly #request: SearchRequest;
   readonly #selection: Syntax;
   readonly #masks = new Masks();
+  /** Each suspect takes dozens of scans, with the same few texts. */
+  readonly #selectors = parsedBy(parseQuery);
+  readonly #contents = parsedBy(parseRuleQuery);
   isOver: () => boolean = () => false;
   /** By `performance.now()`. */
   deadlineMs = 0;
@@ -88,12 +97,12 @@ export class Scans {
   #partitionsOf(wanted: Wanted): WalkParts[] {
     const { query: text, period, workload, partitions, isWhole } = wanted;
     const selector = workload ? selectorOf(workload) : '';
-    const operands = [parseQuery(selector)];
+    const operands = [this.#selectors.memo(selector)];
     // A named cluster may have a workload of the same name.
-    if (workload?.cluster === null) operands.push(parseQuery('NOT cluster:*'));
+    if (workload?.cluster === null) operands.push(this.#selectors.memo('NOT cluster:*'));
     if (!isWhole) operands.unshift(this.#selection);
     const writer: Syntax = { kind: 'and', operands };
-    const content = parseRuleQuery(text);
+    const content = this.#contents.memo(text);
     const filters = [
       this.#masks.filterOf(`${isWhole ? 'all' : 'selected'} of ${selector}`, writer),
       this.#masks.filterOf(text, content),

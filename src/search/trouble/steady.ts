@@ -1,5 +1,6 @@
 // Finds a *flood* in a workload's counts: a failure that repeats steadily, and is more than the workload's usual noise.
 // A flood is judged at each of its buckets, only by the lines up to there. So later lines and the passing of time cannot revoke it.
+import { binarySearch } from '../../lib/binary-search.ts';
 import { filledIn } from './episodes.ts';
 import { BEFORE_PERIOD_MS, MINUTE_MS, type Series, summerOf, sumOf, type Timeline } from './timeline.ts';
 
@@ -93,12 +94,16 @@ function stretchTo(last: number, { bad, all, timeline }: Counts, share: number, 
   const buckets: number[] = [];
   const best = { excess: 0, length: 0 };
   let excess = 0;
+  let earliestMs = timeline.startMsOf(last) - pauseMs;
   for (let bucket = last; bucket >= 0 && excess >= 0; bucket -= 1) {
-    if (timeline.pauseMsBetween(bucket, buckets.at(-1) ?? last) > pauseMs) break;
+    if (timeline.endMsOf(bucket) < earliestMs) break;
     excess += (bad[bucket] as number) - share * (all[bucket] as number);
     if (bad[bucket] === 0) continue;
     buckets.push(bucket);
-    if (excess >= best.excess) Object.assign(best, { excess, length: buckets.length });
+    earliestMs = timeline.startMsOf(bucket) - pauseMs;
+    if (excess < best.excess) continue;
+    best.excess = excess;
+    best.length = buckets.length;
   }
   const stretch = buckets.slice(0, best.length);
   if (stretch.length < 2) return stretch;
@@ -120,7 +125,7 @@ class Floods {
   readonly #filled: readonly number[];
   readonly #bad: ReturnType<typeof summerOf>;
   readonly #all: ReturnType<typeof summerOf>;
-  /** The first bucket with any line. */
+  /** The first bucket with any line, or 0. */
   readonly #begin: number;
 
   constructor(counts: Counts, noise: number, accepts: Accepts) {
@@ -130,7 +135,7 @@ class Floods {
     this.#filled = filledIn(counts.bad);
     this.#bad = summerOf(counts.bad);
     this.#all = summerOf(counts.all);
-    this.#begin = Math.max(0, counts.all.findIndex(Boolean));
+    this.#begin = binarySearch(counts.all.length, (bucket) => this.#all(0, bucket) > 0) % counts.all.length;
   }
 
   /** The stretch that ends with the filled bucket at this position, and the longest pause that it may have. */

@@ -18,8 +18,12 @@ export const BEFORE_PERIOD_MS = 11 * MINUTE_MS;
 export type Series = Uint32Array;
 
 /** Of the buckets `first` to `last`, which is included. */
-export const sumOf = (series: Series, first = 0, last = series.length - 1): number =>
-  series.subarray(first, last + 1).reduce((sum, count) => sum + count, 0);
+export function sumOf(series: Series, first = 0, last = series.length - 1): number {
+  const part = series.subarray(first, last + 1);
+  let sum = 0;
+  for (let at = 0, { length } = part; at < length; at += 1) sum += part[at] as number;
+  return sum;
+}
 
 /** As `sumOf`, in constant time. */
 export function summerOf(series: Series): (first: number, last: number) => number {
