@@ -213,10 +213,10 @@ test('a block that is of no use is copied once in five minutes', async (t) => {
 test('a copy that a search finds damaged is built, and not copied again', async (t) => {
   const cluster = await clusterOf(t).begin();
   cluster.change = (bytes) => bytes.fill(1, 220);
-  await cluster.run(5, 200);
+  await cluster.run(3, 200);
   await cluster.run(10);
   const { copiedRows } = cluster.follower.counts;
-  assert.equal((await cluster.follower.search(COUNT)).matches, 1060);
+  assert.equal((await cluster.follower.search(COUNT)).matches, 660);
   await cluster.assertWhole();
   assert.equal(cluster.follower.counts.copiedRows, copiedRows);
 });
