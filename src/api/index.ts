@@ -7,9 +7,9 @@
 // - connections/ and bounds.ts protect the logger from too many or too slow clients.
 // - problems.ts turns every error into an answer, by the table in src/errors.ts.
 
+export { chunkOf, LINES } from '../batch/json-rows.ts';
 export type { ApiLimits } from './bounds.ts';
 export type { ApiMetrics, AppendCode, Sample } from './context.ts';
-export { chunkOf, LINES } from './reading/rows.ts';
 export type { Access } from './request/access.ts';
 export { knownHosts } from './request/head.ts';
 export { type Api, createApi } from './server.ts';

@@ -106,12 +106,16 @@ export function writeLine(
   offsetDelta: number,
   deltaMs = 0,
 ): number {
-  const { labels, timeMs, nanos, value } = line;
+  const { labels, value } = line;
   let at = writeVarint(target, lengthOf(line, own, offsetDelta, deltaMs), from);
   target[at] = 0; // the attributes
   at = writeVarint(target, offsetDelta, writeVarlong(target, deltaMs, at + 1));
   at = writeBlob(target, value, writeBlob(target, labels.key, at));
-  at = writeBytes(target, TIME, writeVarint(target, own, at));
+  return writeHeaders(target, writeVarint(target, own, at), line, own);
+}
+
+function writeHeaders(target: Buffer, from: number, { labels, timeMs, nanos }: Line, own: Own): number {
+  let at = writeBytes(target, TIME, from);
   // In parts of 32 bits, which divide far faster.
   const millions = Math.floor(timeMs / MILLION);
   at = writeDigits(target, millions, 7, at);
@@ -126,6 +130,12 @@ export function standaloneLine(line: Line, offsetDelta: number, deltaMs = 0): Bu
   const record = Buffer.allocUnsafe(lineSize(line, OWN.all, offsetDelta, deltaMs));
   writeLine(record, 0, line, OWN.all, offsetDelta, deltaMs);
   return record;
+}
+
+/** All three headers of a line, as `StoredRecord` has them. */
+export function headersOfLine(line: Line): VarintReader {
+  const bytes = Buffer.allocUnsafe(labelBytesOf(line.labels, OWN.all));
+  return new VarintReader(bytes, 0, writeHeaders(bytes, 0, line, OWN.all));
 }
 
 // A bare record has a value, and neither key nor headers. Those in OTLP's JSON form stand between compact lines.

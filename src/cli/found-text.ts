@@ -71,6 +71,7 @@ export function foundPrinterOf(
     return (records, role) => records.map((record) => foundJson(record, role));
   const [topicColumn, writerColumn] = [columnOf(NAME_COLUMNS_MAX), columnOf(POD_COLUMNS_MAX)];
   const colourOf = podColours();
+  const paint = painter();
   return (records, role) => {
     const topics = topicColumn(
       records.map(({ topic, source }) => (source?.pod || options.showsFields ? '' : (topic ?? ''))),
@@ -84,12 +85,25 @@ export function foundPrinterOf(
     return records.map((record, at) => {
       const pod = record.source?.pod && clusterPrefixOf(record) + record.source.pod;
       const names = [
-        ...(measures[at] ? [styleText('bold', measures[at])] : []),
-        ...(topics[at] ? [styleText('blue', topics[at])] : []),
-        ...(writers[at] ? [styleText(pod === undefined ? 'cyan' : colourOf(pod), writers[at])] : []),
+        ...(measures[at] ? [paint('bold', measures[at])] : []),
+        ...(topics[at] ? [paint('blue', topics[at])] : []),
+        ...(writers[at] ? [paint(pod === undefined ? 'cyan' : colourOf(pod), writers[at])] : []),
       ];
-      return screenLineOf(record, names, (options.showsFields ? shortLinesOf : wholeLinesOf)(record), role);
+      const lines = (options.showsFields ? shortLinesOf : wholeLinesOf)(record);
+      return screenLineOf(record, names, lines, paint, role);
     });
+  };
+}
+
+type Paint = (style: Parameters<typeof styleText>[0], text: string) => string;
+
+/** As `styleText`, for texts without codes. That examines the terminal in each call, which takes longer than the rest of a line. */
+function painter(): Paint {
+  const codes = new Map<unknown, string[]>();
+  return (style, text) => {
+    if (!codes.has(style)) codes.set(style, styleText(style, '\0').split('\0'));
+    const [start, end] = codes.get(style) as string[];
+    return `${start}${text}${end}`;
   };
 }
 
@@ -130,12 +144,18 @@ function writerOf(record: FoundRecord, namesNamespace: boolean): string {
 
 export const writtenOf = ({ line, value }: FoundRecord): TextOrBytes =>
   line === undefined ? (value ?? '') : withErasures(line, value);
-const drawnOf = (record: FoundRecord): string => asDrawn(Buffer.from(writtenOf(record)).toString());
+const textOf = (line: TextOrBytes): string =>
+  typeof line === 'string' ? line.toWellFormed() : Buffer.from(line).toString();
+const drawnOf = (record: FoundRecord): string => asDrawn(textOf(writtenOf(record)));
 
 function plainOf(record: FoundRecord, isScreen: boolean): TextOrBytes {
   const line = writtenOf(record);
   if (isScreen) return `${screenLinesOf(drawnOf(record)).join('\n')}\n`;
-  return typeof line === 'string' ? line.replace(/\n?$/, '\n') : Buffer.concat([line, Buffer.from('\n')]);
+  return typeof line === 'string'
+    ? line.endsWith('\n')
+      ? line
+      : `${line}\n`
+    : Buffer.concat([line, Buffer.from('\n')]);
 }
 
 /** Without the program's colours and other control characters. Java indents its stack traces with tabs. */
@@ -151,7 +171,7 @@ const wholeLinesOf = (record: FoundRecord): string[] =>
 /** A terminal cannot open a row, so nothing is folded, and a value with several lines, such as a stack trace, comes last. */
 function shortLinesOf(record: FoundRecord): string[] {
   const { timeMs: time, level, service, source, fields } = record;
-  const written = Buffer.from(writtenOf(record)).toString();
+  const written = textOf(writtenOf(record));
   const line = withoutColours(written);
   const isPlain = isPlainLine(line);
   const message = isPlain ? line : record.message;
@@ -176,19 +196,20 @@ function screenLineOf(
   record: Folded,
   names: readonly string[],
   [first = '', ...trace]: readonly string[],
+  paint: Paint,
   role?: LineRole,
 ): Buffer {
   const { timeMs, level } = record;
   const word = (level ?? '').toUpperCase().padEnd(LEVEL_COLUMNS);
   const columns = [
-    (role === undefined ? '' : role === 'match' ? '> ' : '  ') + styleText('dim', localTime(timeMs)),
+    (role === undefined ? '' : role === 'match' ? '> ' : '  ') + paint('dim', localTime(timeMs)),
     // A later version may know more levels.
-    level !== null && Object.hasOwn(COLOURS, level) ? styleText(COLOURS[level], word) : oneLine(word),
+    level !== null && Object.hasOwn(COLOURS, level) ? paint(COLOURS[level], word) : oneLine(word),
     ...names,
-    role === 'match' ? styleText('bold', first) : first,
+    role === 'match' ? paint('bold', first) : first,
   ];
   // The bar keeps a line of the record from passing as another record.
-  const rest = trace.map((line) => `    ${styleText('dim', '│')} ${line}\n`).join('');
+  const rest = trace.map((line) => `    ${paint('dim', '│')} ${line}\n`).join('');
   return Buffer.from(`${columns.join('  ')}${repeatsText(record)}\n${rest}`);
 }
 

@@ -1,12 +1,25 @@
 // Formats shared by commands: aligned columns for people, one JSON object a line for programs.
 
 import type { MemberStatus } from '../contract/index.ts';
-import { oneLine } from '../lib/text.ts';
+import { oneLine, type TextOrBytes } from '../lib/text.ts';
 
 export { jsonLine } from '../lib/text.ts';
 
 /** One line for people, whatever the names in it contain. */
 export const line = (text: string): string => `${oneLine(text)}\n`;
+
+const WRITE_BYTES = 64 * 1024;
+
+/** Joins consecutive texts, and consecutive bytes. A write for each line would cost more than the line. */
+export function* inFewWrites(parts: readonly TextOrBytes[]): Generator<TextOrBytes> {
+  for (let from = 0, to = 0; from < parts.length; from = to) {
+    const kind = typeof parts[from];
+    for (let size = 0; size < WRITE_BYTES && typeof parts[to] === kind; to += 1)
+      size += (parts[to] as TextOrBytes).length;
+    const some = parts.slice(from, to);
+    yield kind === 'string' ? some.join('') : Buffer.concat(some as Uint8Array[]);
+  }
+}
 
 /** Aligned columns. A cell stays in its row, whatever it contains. */
 export function table(cells: readonly (readonly string[])[]): string {

@@ -115,8 +115,8 @@ function numberIn(response: HttpResponse, name: string): number {
   return value;
 }
 
-export function recordOf(line: string): ReadRecord {
-  const row = (parsedJson(line, 'a row is not JSON') ?? {}) as Record<string, unknown>;
+export function recordOf(line: string, parsed = parsedJson(line, 'a row is not JSON')): ReadRecord {
+  const row = (parsed ?? {}) as Record<string, unknown>;
   const { offset, timestamp, createTime, epoch, headers = [] } = row;
   const value = field(row, 'value', 'base64');
   if (!whole(offset) || !whole(timestamp) || !whole(epoch) || value === undefined || !areHeaders(headers))

@@ -2,7 +2,7 @@
 // call after retryable failures until it succeeds or its signal aborts. Every address is tried once without a wait. After that the
 // waits double, with jitter, and a server's Retry-After is respected. Meanwhile leader discovery asks the other loggers, and a new
 // leader ends every wait.
-import { PREFER_LEADER } from '../contract/index.ts';
+import { PREFER_LEADER, withPreference } from '../contract/index.ts';
 import { ERRORS, type ErrorCode, messageOf } from '../errors.ts';
 import { backoffMs } from '../lib/backoff.ts';
 import { linked } from '../lib/linked.ts';
@@ -128,7 +128,7 @@ export class Exchange<T> {
       : [];
     const isPassedOn = this.#policy.prefersLeader && this.#attempts === 1;
     const call = isPassedOn
-      ? { ...this.#call, headers: { ...this.#call.headers, ...PREFER_LEADER } }
+      ? { ...this.#call, headers: withPreference(this.#call.headers, PREFER_LEADER) }
       : this.#call;
     try {
       return await attempt(http, url, call, link.signal);

@@ -1,6 +1,7 @@
 // Searches, in pages of a few seconds each. A page that fails is asked for again at the same cursor, of any logger, so no match is
 // missed or repeated.
 import { setTimeout as sleep } from 'node:timers/promises';
+import { PREFER_MINIMAL } from '../contract/index.ts';
 import {
   type ContextEnd,
   deletionIn,
@@ -44,6 +45,8 @@ export interface FollowSearchOptions extends MatchOptions {
   readonly fields?: boolean | undefined;
   /** Adds `highlights` to each record, and to its fields. */
   readonly highlight?: boolean | undefined;
+  /** A collected line may then lack its key, its headers and most fields of its envelope, which repeat its `source`. */
+  readonly minimal?: boolean | undefined;
   /** Called with the hint when topics begin to be missing, and with null when they no longer are. */
   readonly onGap?: ((hint: SearchHint | null) => void) | undefined;
 }
@@ -51,6 +54,8 @@ export interface FollowSearchOptions extends MatchOptions {
 export interface SearchOptions extends Omit<FollowSearchOptions, 'onGap'> {
   /** Of all pages together. 100 by default; may be Infinity. */
   readonly limit?: number | undefined;
+  /** Lets later pages have up to 5,000 records instead of 1,000 if they are short. Each page begins the search again. */
+  readonly largePages?: boolean | undefined;
   readonly order?: SearchOrder | undefined;
   /** By when the records were stored, which is the default, or by the time of their events. */
   readonly sort?: SearchSort | undefined;
@@ -120,6 +125,8 @@ export interface SearchContext extends Omit<ContextEnd, 'error'> {
 
 const DEFAULT_LIMIT = 100;
 const PAGE_RECORDS = 1000;
+/** About what a logger can sort in one pass. */
+const LARGE_PAGE = { records: 5 * PAGE_RECORDS, bytes: 4 * 1024 * 1024 };
 const CONTEXT_RECORDS_MAX = 1001;
 /** Every logger would fail on the same record. */
 const TOO_COSTLY = 'query-too-costly';
@@ -173,6 +180,7 @@ function checked<Value>(value: unknown, shape: Parameters<typeof badField>[1]): 
 interface Answer<End = SearchEnd> {
   readonly records: readonly FoundRecord[];
   readonly end: End;
+  readonly sizeBytes: number;
 }
 
 function foundOf(text: string, line: unknown): FoundRecord {
@@ -189,20 +197,20 @@ function foundOf(text: string, line: unknown): FoundRecord {
     highlights,
     fields,
   } = checked<SearchRow>(line, FOUND);
-  return {
-    ...recordOf(text),
-    ...(topic !== undefined && { topic }),
-    partition,
-    timeMs: time,
-    level,
-    service,
-    message,
-    ...(isObject(source) && { source }),
-    ...(typeof written === 'string' && { line: written }),
-    ...(typeof measure === 'number' && { measure }),
-    ...(highlights && { highlights }),
-    ...(fields && { fields }),
-  };
+  // Spreading would take as long as to parse the row.
+  const found = recordOf(text, line) as { -readonly [Name in keyof FoundRecord]: FoundRecord[Name] };
+  if (topic !== undefined) found.topic = topic;
+  found.partition = partition;
+  found.timeMs = time;
+  found.level = level;
+  found.service = service;
+  found.message = message;
+  if (isObject(source)) found.source = source;
+  if (typeof written === 'string') found.line = written;
+  if (typeof measure === 'number') found.measure = measure;
+  if (highlights) found.highlights = highlights;
+  if (fields) found.fields = fields;
+  return found;
 }
 
 export async function rowsAndEndOf<End>(
@@ -213,7 +221,9 @@ export async function rowsAndEndOf<End>(
 ): Promise<Answer<End>> {
   const records: FoundRecord[] = [];
   let end: End | null = null;
+  let sizeBytes = 0;
   for await (const { bytes } of linesIn(response.body, MAX_ROW_BYTES, tooLong)) {
+    sizeBytes += bytes.length;
     const text = bytes.toString('utf8');
     const line = parsedJson(text, 'a row is not JSON');
     if (isObject(line) && 'end' in line) end = checked<End>(line.end, endShape);
@@ -222,7 +232,7 @@ export async function rowsAndEndOf<End>(
     if (records.length > limit) throw new AnswerError(`the answer has more than ${limit} rows`);
   }
   if (end === null) throw new AnswerError('the answer has no end');
-  return { records, end };
+  return { records, end, sizeBytes };
 }
 
 async function answerOf(
@@ -230,12 +240,13 @@ async function answerOf(
   limit: number,
   onProgress: (progress: SearchProgress) => void,
 ): Promise<Answer> {
-  const { records, end } = await rowsAndEndOf<SearchEnd>(response, limit, END, onProgress);
+  const answer = await rowsAndEndOf<SearchEnd>(response, limit, END, onProgress);
+  const { records, end } = answer;
   if (end.complete !== (end.cursor === null)) throw new AnswerError('the answer has no end');
   // As a failed attempt, it is reported and repeated after a pause.
   if (end.reason === 'error' && records.length === 0 && end.error?.code !== TOO_COSTLY)
     throw new AnswerError(`the search failed: ${end.error?.detail}`);
-  return { records, end };
+  return answer;
 }
 
 async function page(
@@ -258,6 +269,7 @@ async function page(
       progress: true,
       timeout: timeoutMs,
     }),
+    ...(options.minimal && { headers: PREFER_MINIMAL }),
     timeoutMs: (sort === 'time' ? SEARCH_MS : timeoutMs) + OVERRUN_MS + connection.settings.requestTimeoutMs,
     consume: (response) => answerOf(response, limit, onProgress),
   };
@@ -275,12 +287,19 @@ function hasGivenUp(end: SearchEnd, formerCursor: string | undefined): boolean {
   return !gapIn(hints) || cursor === formerCursor || hints.some(({ code }) => code === 'time-limit');
 }
 
+/** For the page after this one: a multiple of PAGE_RECORDS. */
+function largePageAfter({ records, sizeBytes }: Answer): number {
+  const fitting = Math.min(LARGE_PAGE.records, (LARGE_PAGE.bytes * records.length) / sizeBytes);
+  return PAGE_RECORDS * Math.max(1, Math.floor(fitting / PAGE_RECORDS));
+}
+
 export async function* searchPages(
   connection: Connection,
   options: SearchOptions,
 ): AsyncGenerator<SearchPage, void, void> {
   let { cursor, limit: left = DEFAULT_LIMIT } = options;
   let before = 0;
+  let pageRecords = PAGE_RECORDS;
   let firstFollow: string | null = null;
   let hints: SearchPage['hints'];
   let gap: SearchHint | undefined;
@@ -289,12 +308,13 @@ export async function* searchPages(
   do {
     const { value } = await page(
       connection,
-      { ...options, cursor, limit: Math.min(left, PAGE_RECORDS) },
+      { ...options, cursor, limit: Math.min(left, pageRecords) },
       PAGE_MS,
       report,
     );
     const { records, end } = value;
     report(end);
+    if (options.largePages) pageRecords = largePageAfter(value);
     // By time, each page counts what the earlier ones have searched.
     if (options.sort !== 'time') before += end.searched;
     left -= records.length;

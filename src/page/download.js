@@ -12,6 +12,7 @@ import { statisticsTable } from './statistics.js';
 import { isRanked } from './view.js';
 
 /** @import { SearchRow } from '../contract/search.ts' */
+/** @import { RowForm } from './search.js' */
 /** @import { View } from './view.js' */
 /** @typedef {'text' | 'ndjson' | 'csv'} Format */
 
@@ -23,6 +24,8 @@ const CHARACTERS_MAX = 50_000_000;
 const TIMEOUT_MS = 120_000;
 const POD_COLUMNS = ['namespace', 'pod'];
 const TYPES = { text: 'text/plain', ndjson: 'application/x-ndjson', csv: 'text/csv' };
+/** What each format needs of a row. */
+const FORMS = { text: { minimal: true }, ndjson: {}, csv: { fields: true } };
 
 let isRunning = false;
 
@@ -64,7 +67,9 @@ async function saveLines(view, format) {
   // A list from the oldest on may end with lines that are dated ahead, and not yet on the screen.
   const isOpen = view.order === 'oldest' && view.until === '';
   const shown = { ...view, ...shownPeriod(view), ...(isOpen && { until: '' }) };
-  const isWhole = await (isRanked(view) ? findRankedLines : findLines)(shown, onRow);
+  const isWhole = await (isRanked(view)
+    ? findRankedLines(shown, onRow)
+    : findLines(shown, FORMS[format], onRow));
   // A log file reads downwards, and so does a stack trace of many records.
   if (format === 'text' && view.order === 'newest') lines.reverse();
   const names = [
@@ -86,8 +91,8 @@ async function saveLines(view, format) {
     : `${saved}, but there may be more: use dlog search.`;
 }
 
-/** Resolves with whether these were all matches. @param {View} view @param {(row: SearchRow) => void} take */
-async function findLines(view, take) {
+/** Resolves with whether these were all matches. @param {View} view @param {RowForm} form @param {(row: SearchRow) => void} take */
+async function findLines(view, form, take) {
   const endMs = performance.now() + TIMEOUT_MS;
   let limit = LINES_MAX;
   /** @type {string | null} */
@@ -98,7 +103,13 @@ async function findLines(view, take) {
   };
   try {
     do {
-      const end = await findRows(view, { limit, cursor, signal: AbortSignal.timeout(TIMEOUT_MS), onRow });
+      const end = await findRows(view, {
+        limit,
+        cursor,
+        form,
+        signal: AbortSignal.timeout(TIMEOUT_MS),
+        onRow,
+      });
       if (end.error !== undefined) throw new Error(end.error.detail);
       if (end.complete || end.partial) return !end.partial;
       cursor = end.cursor;

@@ -20,6 +20,7 @@ import { sleep } from './dom.js';
  */
 /** @typedef {{ before: number, after: number, q: string, isAnySource?: boolean, signal?: AbortSignal }} ContextOptions */
 /** @typedef {NonNullable<SearchRow['fields']>[number]} Field */
+/** @typedef {{ fields?: boolean, highlight?: boolean, minimal?: boolean }} RowForm */
 /** @typedef {RankingEnd & { rows: SearchRow[] }} Ranked */
 
 /** Of one request for rows. A failover repeats at most this much work. */
@@ -111,17 +112,22 @@ export function slim(row) {
 }
 
 /**
- * The first matches in the view's order, or those after `cursor`.
+ * The first matches in the view's order, or those after `cursor`. `form` says what the rows need, if that is less than the list shows.
  * @param {View} view
- * @param {{ limit: number, cursor: string | null, timeout?: string | undefined, signal: AbortSignal, onRow: (row: SearchRow) => void, onProgress?: (progress: SearchProgress) => void }} options
+ * @param {{ limit: number, cursor: string | null, timeout?: string | undefined, form?: RowForm, signal: AbortSignal, onRow: (row: SearchRow) => void, onProgress?: (progress: SearchProgress) => void }} options
  * @returns {Promise<SearchEnd>}
  */
-export async function findRows(view, { limit, cursor, timeout = TIMEOUT, signal, onRow, onProgress }) {
+export async function findRows(
+  view,
+  { limit, cursor, timeout = TIMEOUT, form = SHOWN, signal, onRow, onProgress },
+) {
   const { topic, q, order } = view;
   // A cursor has the times and the order of its first request.
   const start = cursor === null ? { ...scopeOf(view), sort: 'time', order } : { topic, q, cursor };
-  const parameters = { ...start, ...SHOWN, limit, progress: true, timeout };
-  return eachRow(await get('search', parameters, { signal: bounded(signal) }), onRow, onProgress);
+  const { minimal, ...members } = form;
+  const parameters = { ...start, ...members, limit, progress: true, timeout };
+  const headers = minimal ? { prefer: 'return=minimal' } : {};
+  return eachRow(await get('search', parameters, { headers, signal: bounded(signal) }), onRow, onProgress);
 }
 
 /**

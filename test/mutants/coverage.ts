@@ -52,8 +52,8 @@ export const COVERAGE_MUTANTS = mutantsOf({
   ],
   'a cursor passes a gap that only its likely bound rules out': [
     BY_TIME,
-    ' && next.boundMs === sureMs',
-    '',
+    'next.boundMs === sureMs',
+    'true',
     rebuild,
   ],
   'few rows do not wait for the older records': [

@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import type { IncomingMessage } from 'node:http';
 import { pipeline } from 'node:stream/promises';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
-import { type LeaderAddress, PREFER_LEADER } from '../../contract/index.ts';
+import { hasPreference, type LeaderAddress, PREFER_LEADER } from '../../contract/index.ts';
 import type { ApiContext } from '../context.ts';
 import { undecidedOf } from '../request/access.ts';
 import { wantsEvents } from '../request/parameters.ts';
@@ -21,7 +21,7 @@ export function passSearchesOn(app: FastifyInstance, context: ApiContext, closin
   const watch = new LeaderWatch(context);
   app.addHook('onRequest', (request, reply, done) => {
     const { headers, method, routeOptions } = request;
-    if (headers.prefer !== PREFER_LEADER.prefer || method !== 'GET') return done();
+    if (!hasPreference(headers.prefer, PREFER_LEADER) || method !== 'GET') return done();
     if (!SEARCHES.test(routeOptions.config.operation?.operationId ?? '')) return done();
     // The follower may have finished its access reviews, and then covers more topics.
     if (FORWARDED in headers) return done(undecidedOf(request) ?? undefined);

@@ -6,6 +6,14 @@
 import type { ServerResponse } from 'node:http';
 import { LRUCache } from 'lru-cache';
 import { baseOffsetOf, countRecords } from '../../batch/index.ts';
+import {
+  type Chunk,
+  chunkOf,
+  LINES,
+  type Position,
+  type RowFormat,
+  SERVER_SENT_EVENTS,
+} from '../../batch/json-rows.ts';
 import { LoggerError } from '../../errors.ts';
 import { release } from '../../lib/buffers.ts';
 import { loopShare } from '../../lib/loop-share.ts';
@@ -15,7 +23,6 @@ import { type Account, MemoryBudget } from '../../memory/memory-budget.ts';
 import { queueOf } from '../../memory/queues.ts';
 import type { PartitionLog } from '../../service/index.ts';
 import type { Bounds } from '../bounds.ts';
-import { type Chunk, chunkOf, LINES, type Position, type RowFormat, SERVER_SENT_EVENTS } from './rows.ts';
 
 type ChunkBounds = Pick<
   Bounds,

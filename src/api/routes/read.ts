@@ -6,6 +6,7 @@
 
 import type { OutgoingHttpHeaders, ServerResponse } from 'node:http';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
+import type { Chunk, Position } from '../../batch/json-rows.ts';
 import { EVENTS, NDJSON } from '../../contract/index.ts';
 import { LoggerError } from '../../errors.ts';
 import { linked } from '../../lib/linked.ts';
@@ -17,7 +18,6 @@ import { confirmLeadership } from '../leader/redirect.ts';
 import { loggerErrorOf, problemAnswer } from '../problems.ts';
 import type { Progress } from '../reading/catch-up.ts';
 import { throwIfRevoked, within, writeAndDrain } from '../reading/readers.ts';
-import type { Chunk, Position } from '../reading/rows.ts';
 import { requireGroup, sinceMsOf } from '../request/access.ts';
 import { choiceOf, duration, readQuery, wantsEvents, wholeNumber } from '../request/parameters.ts';
 import {

@@ -66,10 +66,9 @@ async function readFirstLines(searches: Searcher, { topic, partition }: Place): 
   );
   let [timeMs, logMs] = [0, Number.POSITIVE_INFINITY];
   for (const hits of run.slices(AbortSignal.timeout(abortMs)))
-    for await (const { members, batch } of hits) {
-      const header = readHeader(Buffer.from(batch.buffer, batch.byteOffset, batch.length), 0);
-      timeMs = Math.max(timeMs, timeOfRow(members));
-      logMs = Math.min(logMs, header.maxTimestampMs);
+    for await (const hit of hits) {
+      timeMs = Math.max(timeMs, timeOfRow(hit.members));
+      logMs = Math.min(logMs, hit.logMs as number);
     }
   return run.isDone && run.hasHits ? Math.min(timeMs, logMs) : undefined;
 }

@@ -114,6 +114,12 @@ export const SEARCH = {
     ...FORMAT,
     parameter('query', 'podStates', 'Also find the records of pod states, which searches hide', FLAG),
     parameter('query', 'progress', 'Report progress between the rows', FLAG),
+    parameter(
+      'header',
+      'Prefer',
+      'With `return=minimal`, rows may omit what repeats their source. With `leader`, a follower passes the search on',
+      TEXT,
+    ),
     parameter('header', 'Last-Event-ID', 'An event stream continues at this cursor', TEXT),
   ],
   responses: {

@@ -2,6 +2,7 @@
 // these routes write its results no faster than the client reads them.
 import type { OutgoingHttpHeaders, ServerResponse } from 'node:http';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
+import { chunkOf, type Position } from '../../batch/json-rows.ts';
 import { EVENTS, jsonOf, NDJSON } from '../../contract/index.ts';
 import type { ContextEnd, SearchEnd, SearchHint } from '../../contract/search.ts';
 import { LoggerError } from '../../errors.ts';
@@ -10,7 +11,6 @@ import type { Hit } from '../../search/index.ts';
 import type { ApiContext } from '../context.ts';
 import { loggerErrorOf, problemAnswer } from '../problems.ts';
 import { throwIfRevoked, within, writeAndDrain } from '../reading/readers.ts';
-import { chunkOf, type Position } from '../reading/rows.ts';
 import { indexIn, partitionIn, withTopics } from '../request/topics.ts';
 import { type Coverage, withUnreadRows } from './coverage.ts';
 import { DEADLINES } from './deadlines.ts';
@@ -171,25 +171,29 @@ async function sendHits(
   left: AbortSignal,
   { bounds: { crowdedChunkBytes: chunkBytes } }: ApiContext,
 ): Promise<boolean> {
-  let [chunks, sizeBytes]: [Buffer[], number] = [[], 0];
-  const flush = (): Promise<boolean> => {
-    const bytes = chunks.length === 1 ? (chunks[0] as Buffer) : Buffer.concat(chunks);
-    [chunks, sizeBytes] = [[], 0];
-    return writeAndDrain(response, bytes, left);
+  // One character for each byte.
+  let unsent = '';
+  const flush = async (): Promise<boolean> => {
+    const bytes = Buffer.from(unsent, 'latin1');
+    unsent = '';
+    if (loopShare.spent()) await loopShare.turn();
+    return await writeAndDrain(response, bytes, left);
   };
-  for await (const hit of hits) {
-    const batches = [Buffer.from(hit.batch.buffer, hit.batch.byteOffset, hit.batch.length)];
-    const format = { prefixOf: frame.before, end: `,${hit.members}}${frame.after}` };
-    for (let at: Position = { offset: hit.offset, inRow: null }; at.offset === hit.offset; ) {
-      if (loopShare.spent()) await loopShare.turn();
-      const { bytes, next } = chunkOf(batches, at, hit.offset + 1, format, chunkBytes);
-      chunks.push(bytes);
-      sizeBytes += bytes.length;
-      if (sizeBytes >= chunkBytes && !(await flush())) return false;
-      at = next;
+  for await (const { offset, record, members } of hits) {
+    const end = `,${members}}${frame.after}`;
+    if (typeof record === 'string') unsent += frame.before() + record + end;
+    else {
+      const batches = [Buffer.from(record.buffer, record.byteOffset, record.length)];
+      for (let at: Position = { offset, inRow: null }; at.offset === offset; ) {
+        if (unsent.length >= chunkBytes && !(await flush())) return false;
+        const { bytes, next } = chunkOf(batches, at, offset + 1, { prefixOf: frame.before, end }, chunkBytes);
+        unsent += bytes.toString('latin1');
+        at = next;
+      }
     }
+    if (unsent.length >= chunkBytes && !(await flush())) return false;
   }
-  return sizeBytes === 0 || (await flush());
+  return unsent === '' || (await flush());
 }
 
 const AS_LINES = { before: () => '', after: '\n' };

@@ -109,7 +109,7 @@ export async function findLines(context: SearchContext, contains: Contains | und
     stillFound: 0,
   };
   const pages = new SearchPages(context, context.invocation.timeoutMs);
-  const wanted = { limit: Number.POSITIVE_INFINITY, linearizable: true, podStates: true };
+  const wanted = { limit: Number.POSITIVE_INFINITY, linearizable: true, podStates: true, largePages: true };
   for await (const { records, hints = [] } of pages.read(wanted)) {
     for (const hint of hints)
       if (!contains || (HINTS_WITHOUT_TEXT.includes(hint.code) && !contains(JSON.stringify(hint))))

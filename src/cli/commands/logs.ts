@@ -21,6 +21,8 @@ const ALL = Number.POSITIVE_INFINITY;
 const SCREEN_LINES = 1000;
 /** These are held to be printed in their order. */
 const TAIL_MAX = 100_000;
+/** Among so many lines, repeated Events are folded, and the columns have one width. */
+const PRINTED_TOGETHER = 1000;
 /** Each container takes three terms of the query. */
 const PREVIOUS_MAX = 25;
 const RUN = 'k8s.container.restart_count';
@@ -120,7 +122,8 @@ async function logs(given: matching.SearchContext<LogsOptions>): Promise<void> {
   if (container === undefined && invocation.operands[1] === typed.text)
     await matching.refuseContainer(given, typed.text, `write -c ${typed.text}, or '"${typed.text}"'`);
   const query = previous ? `${matches.query || '*'} AND (${await previousRunsOf(given)})` : matches.query;
-  const context = { ...given, matches: { ...matches, query, fields: !plain && !invocation.json } };
+  const form = { fields: !plain && !invocation.json, minimal: !invocation.json };
+  const context = { ...given, matches: { ...matches, query, ...form } };
   const countsEvents =
     EVENT_TERM.test(typed.text) || (plain && SHARED_TERM.test(typed.text) && (await matchesNoLine(context)));
   const view: View = {
@@ -174,7 +177,7 @@ async function printStored(view: View, pages: SearchPages, context: matching.Sea
   const { tail, since } = invocation.options;
   const result = { matched: 0, printed: 0, cursor: '' };
   const find: Find<FoundRecord> = async function* (search) {
-    for await (const page of pages.read({ ...search, sort: 'time' })) {
+    for await (const page of pages.read({ ...search, sort: 'time', largePages: true })) {
       // `pages` has reported a gap already.
       const hints = page.hints?.filter((hint) => hint !== gapIn(page.hints));
       if (!invocation.json && result.matched === 0) matching.noteHints(context, hints);
@@ -187,11 +190,17 @@ async function printStored(view: View, pages: SearchPages, context: matching.Sea
   const { query } = matches;
   const count = tail ?? (terminal.isScreen && since === undefined ? SCREEN_LINES : ALL);
   if (count === ALL) {
-    for await (const { records } of find({ query, order: 'oldest', limit: ALL, cursor: undefined })) {
-      const wanted = records.filter(view.isWanted);
-      await view.print(view.folds ? foldEvents(wanted) : wanted);
-      result.printed += wanted.length;
-    }
+    // The groups do not move if a page ends early.
+    for await (const { records } of find({ query, order: 'oldest', limit: ALL, cursor: undefined }))
+      for (
+        let at = -((result.matched - records.length) % PRINTED_TOGETHER);
+        at < records.length;
+        at += PRINTED_TOGETHER
+      ) {
+        const wanted = records.slice(Math.max(0, at), at + PRINTED_TOGETHER).filter(view.isWanted);
+        await view.print(view.folds ? foldEvents(wanted) : wanted);
+        result.printed += wanted.length;
+      }
     return result;
   }
   const limits = { ...view, count, eventsMax: Math.max(count, TAIL_EVENTS) };

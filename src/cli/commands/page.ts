@@ -9,7 +9,7 @@ import type { AddressInfo } from 'node:net';
 import { buffer } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 import { accessOf, Http, type HttpResponse } from '../../client/internal.ts';
-import { PREFER_LEADER, PROBLEM } from '../../contract/index.ts';
+import { PREFER_LEADER, PROBLEM, withPreference } from '../../contract/index.ts';
 import { LoggerError, messageOf, problemOf } from '../../errors.ts';
 import { wholeNumber } from '../../lib/option-values.ts';
 import { type CommandContext, deadlineOf, type Given } from '../context.ts';
@@ -23,7 +23,7 @@ const CONNECT_TIMEOUT_MS = 5000;
 /** For live tails. The page has its own deadlines for other calls. */
 const ANSWER_TIMEOUT_MS = 24 * 3_600_000;
 const BODY_MAX_BYTES = 1024 * 1024;
-const REQUEST_FIELDS = ['accept', 'content-type', 'if-none-match', 'last-event-id'];
+const REQUEST_FIELDS = ['accept', 'content-type', 'if-none-match', 'last-event-id', 'prefer'];
 const HOP_FIELDS = ['connection', 'keep-alive', 'transfer-encoding'];
 /** Windows' `explorer` does not open an address that has parameters. */
 const OPENERS: Partial<Record<NodeJS.Platform, readonly [command: string, ...before: string[]]>> = {
@@ -155,13 +155,11 @@ class PageProxy {
     const left = new AbortController();
     response.once('close', () => left.abort());
     const fields = Object.entries(request.headers).filter(([name]) => REQUEST_FIELDS.includes(name));
+    const given = Object.fromEntries(fields) as Record<string, string>;
     const call = {
       method: request.method as 'GET',
       path: String(request.url).slice(this.prefix.length),
-      headers: {
-        ...(Object.fromEntries(fields) as Record<string, string>),
-        ...(this.#loggers.length > 1 && PREFER_LEADER),
-      },
+      headers: this.#loggers.length > 1 ? withPreference(given, PREFER_LEADER) : given,
       toLogger: true,
       ...(request.method !== 'GET' && { body: await buffer(request) }),
     };

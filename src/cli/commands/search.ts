@@ -10,6 +10,7 @@ import type { Given } from '../context.ts';
 import { examples, type OptionsOf, type Parent, runs } from '../definition.ts';
 import { type FoundPrintOptions, foundPrinterOf, type LineRole } from '../found-text.ts';
 import { format, listOf } from '../option-values.ts';
+import { inFewWrites } from '../output.ts';
 import { namesFields } from '../record-text.ts';
 import {
   noteHints,
@@ -192,13 +193,13 @@ export function printerFor({ invocation, terminal }: SearchContext, own: Partial
     ...own,
   });
   return async (records, role) => {
-    for (const text of textsOf(records, role)) if (!terminal.out(text)) await terminal.drained();
+    for (const text of inFewWrites(textsOf(records, role))) if (!terminal.out(text)) await terminal.drained();
   };
 }
 
 async function printMatches(print: Print, context: SearchContext<SearchOptions>): Promise<void> {
   const { invocation, terminal } = context;
-  const { all, last, oldestFirst, sort } = invocation.options;
+  const { all, last, oldestFirst, sort, plain } = invocation.options;
   if (last === 0) return;
   const around = aroundOf(invocation.options);
   const places: Place[] = [];
@@ -210,7 +211,13 @@ async function printMatches(print: Print, context: SearchContext<SearchOptions>)
   const isUnlimited = all || (!terminal.isScreen && around === null);
   const limit = last ?? (isUnlimited ? Number.POSITIVE_INFINITY : DEFAULT_MATCHES);
   const pages = new SearchPages(context);
-  for await (const page of pages.read({ limit, order, sort })) {
+  for await (const page of pages.read({
+    limit,
+    order,
+    sort,
+    minimal: plain,
+    largePages: !terminal.isScreen,
+  })) {
     const { records } = page;
     if (around === null) await print(records);
     else

@@ -15,7 +15,7 @@ export class LazyEntry {
   readonly source: Origin['source'];
   readonly nanos = null;
   readonly origin: Origin;
-  readonly #nanosInMs: number;
+  readonly nanosInMs: number;
   readonly #reading: Reading;
   #parsed: Entry | undefined;
 
@@ -29,8 +29,16 @@ export class LazyEntry {
     this.timeMs = timeMs;
     this.source = origin.source;
     this.origin = origin;
-    this.#nanosInMs = nanos;
+    this.nanosInMs = nanos;
     this.#reading = reading;
+  }
+
+  /** A copy to keep for long, without what was parsed. */
+  unparsed(): Entry {
+    const copy = LazyEntry.of(this.line, this.origin, this.timeMs, this.nanosInMs, this.#reading);
+    const { captured } = this as unknown as Entry;
+    if (captured !== undefined) copy.captured = captured;
+    return copy;
   }
 
   /** Its fields and layers together have no more characters. */
@@ -50,7 +58,7 @@ export class LazyEntry {
             line,
             origin,
             timeMs,
-            timeTextOf(timeMs, this.#nanosInMs),
+            timeTextOf(timeMs, this.nanosInMs),
             this.#reading,
           );
           return this.#parsed[name as keyof Entry];

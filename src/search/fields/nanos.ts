@@ -1,5 +1,6 @@
 // The part of an event's time below its millisecond. Only sorting needs it, so it is read from the text of the time on demand.
 import type { Entry } from './entry.ts';
+import { LazyEntry } from './lazy-entry.ts';
 
 /** The milliseconds and the digits after them: of a time of day, or of seconds, microseconds or nanoseconds since 1970. */
 const FRACTION = /(?::\d\d[.,]|^\d{10}\.?)(\d{3})(\d{1,6})/;
@@ -14,7 +15,9 @@ function nanosIn(text: string, timeMs: number): number | null {
 }
 
 /** The nanoseconds of an entry's time beyond its whole millisecond. */
-export function nanosInMs({ nanos, timeMs, timeField, values, line }: Entry): number {
+export function nanosInMs(entry: Entry): number {
+  if (entry instanceof LazyEntry) return entry.nanosInMs;
+  const { nanos, timeMs, timeField, values, line } = entry;
   // A pushed time far in the future is not believed.
   if (nanos !== null)
     return Number(nanos.slice(0, -NANO_DIGITS)) === timeMs ? Number(nanos.slice(-NANO_DIGITS)) : 0;

@@ -54,6 +54,9 @@ function cached(key: string, { resource, fields }: LineLabels): Origin | null | 
   return known && resource.equals(known.resource) && fields.equals(known.fields) ? known.origin : undefined;
 }
 
+export const sizeOfOrigin = ({ names, chars }: Pick<Origin, 'names' | 'chars'>): number =>
+  BYTES.origin + BYTES.field * names.length + BYTES.character * chars;
+
 /** Null if the labels name no source. */
 export function originOf(labels: LineLabels): Origin | null {
   const slot = slotOf(labels);
@@ -77,7 +80,7 @@ export function originOf(labels: LineLabels): Origin | null {
   cache.set(
     key,
     { fields: new Uint8Array(labels.fields), resource: new Uint8Array(labels.resource), origin },
-    BYTES.origin + BYTES.field * fields.names.length + BYTES.character * members.length,
+    sizeOfOrigin({ ...fields, chars: members.length }),
   );
   return origin;
 }

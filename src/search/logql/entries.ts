@@ -15,7 +15,6 @@ import { nanosOf, type Origin, type Row } from './row.ts';
 
 type Entries = Extract<LogqlRequest, { kind: 'entries' }>;
 
-const NO_BATCH = new Uint8Array(0);
 const NANOS_PER_MS = 1_000_000n;
 /** For the hits that may be repeats, what makes two of them equal. */
 const identities = new WeakMap<Hit, string>();
@@ -63,7 +62,7 @@ function entryMakerOf({ ranges }: SearchRequest, plan: Plan, { limit, isCategori
     const hit = {
       rangeIndex: rangeIndexes.get(range) as number,
       offset: records.offsetAt(recordIndex),
-      batch: NO_BATCH,
+      record: '',
       members: `${frame[0]}"${time}",${JSON.stringify(row.line)}${frame[1]}`,
     };
     // The query may have dropped what tells two records apart.

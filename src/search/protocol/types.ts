@@ -85,6 +85,8 @@ export type SortKey = readonly [
 export interface RowFormat {
   readonly withFields: boolean;
   readonly withHighlights: boolean;
+  /** Leaves out what repeats the source of a compact line: its key, its headers, and the fields of its envelope besides the time. */
+  readonly isMinimal?: boolean;
 }
 
 /** At most `buckets` of a round width. They cover `span` even where nothing matches. */
@@ -232,8 +234,8 @@ export interface Hit {
   readonly offset: number;
   /** Only in stored order. */
   readonly logMs?: number;
-  /** A batch of this record alone, without compression. */
-  readonly batch: Uint8Array;
+  /** As `openRowOf` writes it. A large record is a batch of its own without compression, whose row is written in chunks. */
+  readonly record: string | Uint8Array;
   /** What was recognized, as members of a JSON object, in ASCII. */
   readonly members: string;
 }

@@ -18,6 +18,7 @@ export class ColumnTable implements Table {
   /** Null if some offsets have no record. */
   readonly #baseOffset: number | null;
   #latest: Original;
+  #head: { readonly original: Original; readonly bytes: Buffer } | undefined;
 
   static open(merged: Buffer, header: BatchHeader): ColumnTable {
     const at = idle.findIndex((table) => table.#merged.equals(merged));
@@ -124,9 +125,12 @@ export class ColumnTable implements Table {
   }
 
   headAt(recordIndex: number): Buffer {
-    const head = Buffer.alloc(HEADER_SIZE_BYTES);
-    restoreHeader(this.#originalAt(recordIndex), head);
-    return head;
+    const original = this.#originalAt(recordIndex);
+    if (this.#head?.original !== original) {
+      this.#head = { original, bytes: Buffer.alloc(HEADER_SIZE_BYTES) };
+      restoreHeader(original, this.#head.bytes);
+    }
+    return this.#head.bytes;
   }
 
   recordAt(recordIndex: number): Buffer {

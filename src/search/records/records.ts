@@ -69,6 +69,19 @@ export class Records implements Disposable {
     return this.#table.offsetAt(recordIndex);
   }
 
+  epochAt(recordIndex: number): number {
+    return this.#table.headAt(recordIndex).readInt32BE(FIELD.leaderEpoch);
+  }
+
+  hasCreateTimeAt(recordIndex: number): boolean {
+    return this.#table.createMsAt(recordIndex) >= 0;
+  }
+
+  /** Null unless the record is a compact line. Views, until the records are disposed of. */
+  labelsAt(recordIndex: number): LineLabels | null {
+    return this.#table.labelsAt(recordIndex);
+  }
+
   /** The index of the first record at `offset` or above. */
   recordIndexOf(offset: number): number {
     return binarySearch(this.count, (recordIndex) => this.offsetAt(recordIndex) >= offset);

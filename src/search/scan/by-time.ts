@@ -22,7 +22,7 @@ import {
 import { isOutside } from './candidates.ts';
 import { CUTOFF_ROWS_MAX, Cutoff } from './cutoff.ts';
 import { partsOfGap } from './event-times.ts';
-import { type HitMaker, sizeOf, WAITING_BYTES_MAX } from './hits.ts';
+import { type HitMaker, sizeOf, WAITING_BYTES_MAX, type WaitingHit, waitingHitOf } from './hits.ts';
 import { ARCHIVED_AT_ONCE } from './prefetch.ts';
 import { type Sink, Walk, type WalkParts } from './walk.ts';
 
@@ -42,7 +42,7 @@ interface Piece {
 
 interface Match {
   readonly sortKey: SortKey;
-  readonly hit: Hit;
+  readonly hit: WaitingHit;
 }
 
 /** Each block that is filtered ahead holds a bit for each of its rows. */
@@ -50,6 +50,9 @@ const AHEAD_BLOCKS_MAX = 512;
 
 /** Many topics each give a few matches, which are sent together up to this size. */
 const SLICE_BYTES = 256 * 1024;
+
+/** Waiting matches grow as they become rows, so a slice takes no more of them once its rows have this size. */
+const RELEASED_BYTES_MAX = 2 * SLICE_BYTES;
 
 /** Such a gap takes one read. */
 const SHORT_GAP_OFFSETS = 256;
@@ -84,8 +87,13 @@ export class TimeSearch implements Collector {
   /** In order. */
   readonly #kept: Match[] = [];
   #keptBytes = 0;
-  /** For the first pass only: if retention has removed the matches that it counted, another pass must reach further. */
+  /** The last slice had no room for all matches that may be sent. */
+  #hasReadyMatches = false;
   #cutoff: Cutoff | null = null;
+  /** About how many matches can be kept. */
+  #fitting = Number.POSITIVE_INFINITY;
+  /** `#left` when this pass began. */
+  #leftBeforePass = Number.POSITIVE_INFINITY;
 
   constructor(
     partitions: readonly WalkParts[],
@@ -101,9 +109,6 @@ export class TimeSearch implements Collector {
     this.#left = output.limit;
     this.#after = output.after;
     this.#beginPass();
-    // One more than the limit, which shows that the search is not complete.
-    if (output.limit <= CUTOFF_ROWS_MAX)
-      this.#cutoff = new Cutoff(this.#sign, output.limit + 1, output.after?.[0] ?? null);
   }
 
   async next(isOver: () => boolean, isLate: boolean): Promise<Omit<Slice, 'readBytes'>> {
@@ -124,6 +129,7 @@ export class TimeSearch implements Collector {
 
   get #hasReadRecent(): boolean {
     const next = this.#pieces.at(-1);
+    if (this.#hasReadyMatches) return false;
     return next?.sureMs !== undefined && this.#dropped === null && next.boundMs < this.#request.sinceMs;
   }
 
@@ -141,17 +147,31 @@ export class TimeSearch implements Collector {
   }
 
   #precedes(one: SortKey, other: SortKey): boolean {
-    const at = one.findIndex((number, index) => number !== other[index]);
-    return at >= 0 && this.#sign * ((one[at] as number) - (other[at] as number)) < 0;
+    for (let at = 0; at < one.length; at += 1)
+      if (one[at] !== other[at]) return this.#sign * ((one[at] as number) - (other[at] as number)) < 0;
+    return false;
   }
 
   #beginPass(): void {
     this.#dropped = null;
-    this.#cutoff = null;
+    this.#cutoff = this.#nextCutoff();
+    this.#leftBeforePass = this.#left;
+    // Smaller matches may follow. If not, the pass lowers it again.
+    this.#fitting *= 2;
     this.#narrow();
     this.#pieces = this.#partitions
       .flatMap((parts) => this.#piecesOf(parts))
       .sort((one, other) => this.#sign * (other.boundMs - one.boundMs));
+  }
+
+  /** It spares a pass the matches that it would drop. */
+  #nextCutoff(): Cutoff | null {
+    const isFirst = this.#leftBeforePass === Number.POSITIVE_INFINITY;
+    // If retention has removed the matches that the last pass counted, this one must reach further. In a hurry, a cutoff sends rows early.
+    if (!isFirst && (this.#left === this.#leftBeforePass || this.#hurryAtMs !== undefined)) return null;
+    const rows = Math.min(this.#left, this.#fitting);
+    // One more, which shows that the search is not complete.
+    return rows > CUTOFF_ROWS_MAX ? null : new Cutoff(this.#sign, rows + 1, this.#after?.[0] ?? null);
   }
 
   #narrow(): void {
@@ -242,7 +262,7 @@ export class TimeSearch implements Collector {
   #dropFrom(sortKey: SortKey): void {
     const kept = this.#kept;
     while (kept.length > 0 && !this.#precedes((kept.at(-1) as Match).sortKey, sortKey))
-      this.#keptBytes -= sizeOf((kept.pop() as Match).hit);
+      this.#keptBytes -= (kept.pop() as Match).hit.leave();
     this.#dropped = sortKey;
     this.#narrow();
   }
@@ -278,7 +298,7 @@ export class TimeSearch implements Collector {
         if (this.#after !== null && !this.#precedes(this.#after, sortKey)) return true;
         if (this.#dropped !== null && !this.#precedes(sortKey, this.#dropped)) return true;
         const wasWide = this.#dropped === null;
-        this.#keep({ sortKey, hit: this.#hitOf(range, entry, records, recordIndex) });
+        this.#keep({ sortKey, hit: waitingHitOf(this.#hitOf, range, entry, records, recordIndex) });
         // After the first drop, a new step can skip most records of the block by their indexed times.
         return !wasWide || this.#dropped === null;
       },
@@ -291,9 +311,12 @@ export class TimeSearch implements Collector {
       this.#precedes(match.sortKey, (kept[at] as Match).sortKey),
     );
     kept.splice(position, 0, match);
-    this.#keptBytes += sizeOf(match.hit);
-    while (kept.length > this.#left || (kept.length > 1 && this.#keptBytes > WAITING_BYTES_MAX))
+    this.#keptBytes += match.hit.enter();
+    if (kept.length > this.#left) this.#dropFrom((kept.at(-1) as Match).sortKey);
+    while (kept.length > 1 && this.#keptBytes > WAITING_BYTES_MAX) {
       this.#dropFrom((kept.at(-1) as Match).sortKey);
+      this.#fitting = kept.length;
+    }
   }
 
   /** No unread event comes before this time. Undefined if all are read. */
@@ -321,13 +344,26 @@ export class TimeSearch implements Collector {
     const next = this.#pieces.at(-1);
     const sureMs = this.#sureMs;
     const count = all ? this.#kept.length : this.#countKeptBefore(this.#isHurried ? next?.boundMs : sureMs);
-    this.#mayHaveSkipped ||= count > this.#countKeptBefore(sureMs);
-    const released = this.#kept.splice(0, count);
-    for (const { hit } of released) this.#keptBytes -= sizeOf(hit);
+    const hits: Hit[] = [];
+    // No slice follows a late one.
+    for (let room = all ? WAITING_BYTES_MAX : RELEASED_BYTES_MAX; hits.length < count && room > 0; ) {
+      const hit = (this.#kept[hits.length] as Match).hit.make();
+      hits.push(hit);
+      room -= sizeOf(hit);
+    }
+    this.#hasReadyMatches = hits.length < count;
+    this.#mayHaveSkipped ||= hits.length > this.#countKeptBefore(sureMs);
+    const released = this.#kept.splice(0, hits.length);
+    for (const { hit } of released) this.#keptBytes -= hit.leave();
     this.#left -= released.length;
     this.#after = released.at(-1)?.sortKey ?? this.#after;
     // Without a match, the cursor still moves up to the next piece. Not in a gap: a search from that cursor would read all of it again.
-    if (this.#dropped === null && next?.kind === 'block' && next.boundMs === sureMs) {
+    if (
+      !this.#hasReadyMatches &&
+      this.#dropped === null &&
+      next?.kind === 'block' &&
+      next.boundMs === sureMs
+    ) {
       // The next round begins at the cursor, so it must not pass the start of this one.
       const { isBackward, sinceMs } = this.#request;
       const edgeMs = isBackward ? Math.max(next.boundMs + 1, sinceMs) : next.boundMs;
@@ -335,6 +371,6 @@ export class TimeSearch implements Collector {
       if (this.#after === null || this.#precedes(this.#after, edge)) this.#after = edge;
     }
     this.#narrow();
-    return released.map(({ hit }) => hit);
+    return hits;
   }
 }

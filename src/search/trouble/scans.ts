@@ -163,7 +163,7 @@ export class Scans {
     const lines = new WeakMap<Hit, Line>();
     const hitOf: HitMaker = (...found) => {
       const line = lineOf(...found);
-      const hit = { rangeIndex: 0, offset: line.example.offset, batch: new Uint8Array(), members: '' };
+      const hit = { rangeIndex: 0, offset: line.example.offset, record: '', members: '' };
       lines.set(hit, line);
       return hit;
     };

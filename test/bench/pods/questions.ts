@@ -1,4 +1,5 @@
 // The queries that the web UI and Grafana send to a logger, each paired with the same query in the language of VictoriaLogs.
+import { LogClient } from '../../../src/client/index.ts';
 import { RARE_WORD } from '../search/lines.ts';
 import { type Ask, linesOf, sum, type Timed, TimeLimitError, textAt, unasked } from '../search/work.ts';
 import type { Terms } from './terms.ts';
@@ -36,9 +37,10 @@ export function loggerAt(api: string, topics: string, terms: Terms, reword = una
     if (CUT_SHORT.test(text)) throw new TimeLimitError(url);
     return text;
   };
-  const search = (route: string, query: Query): Promise<string> =>
+  const search = (route: string, query: Query, headers = {}): Promise<string> =>
     whole(
       `${api}/api/v1/search${route}?${new URLSearchParams({ topic: topics, since, until, ...reword(query) })}`,
+      { headers },
     );
   const loki = async (route: string, query: Query = {}) => {
     // A step counts the lines before it, so the last lines need one more.
@@ -61,6 +63,29 @@ export function loggerAt(api: string, topics: string, terms: Terms, reword = una
       shownAs(q || '/search?sort=time', async () => {
         const text = await search('', { q, sort: 'time', limit: '100', fields: 'true', highlight: 'true' });
         return linesOf(text).filter((row) => !/^\{"(end|progress)"/.test(row)).length;
+      }),
+    /** As the web UI saves them as text. */
+    download: shownAs('/search?sort=time&limit=10000', async () => {
+      const query = { sort: 'time', limit: '10000' };
+      return linesOf(await search('', query, { prefer: 'return=minimal' })).length - 1;
+    }),
+    /** With the options that `dlog logs` gives the client. */
+    allLines: (q: string) =>
+      shownAs(`dlog logs, ${q}`, async () => {
+        await using client = new LogClient({ target: api });
+        const form = { fields: true, minimal: true, largePages: true };
+        const period = { since: terms.sinceMs, until: terms.untilMs };
+        const all = { sort: 'time', order: 'oldest', limit: Number.POSITIVE_INFINITY } as const;
+        let lines = 0;
+        for await (const { records } of client.search({
+          query: reword({ q }).q,
+          topics: topics.split(','),
+          ...period,
+          ...form,
+          ...all,
+        }))
+          lines += records.length;
+        return lines;
       }),
     counts: (q: string) =>
       shownAs(
@@ -113,6 +138,7 @@ export function peerAt(url: string, terms: Terms, period: Query = {}) {
       (filter: string, limit = 100) =>
       async () =>
         (await rows(`${filter} | sort by (_time desc) limit ${limit}`)).length,
+    oldest: (filter: string) => async () => (await rows(`${filter} | sort by (_time)`)).length,
     counts:
       (filter: string, by = 'severity_text') =>
       async () =>

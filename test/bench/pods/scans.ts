@@ -17,6 +17,8 @@ import { FULL_POLL_MS, type TextOptions, textName, Workload } from './workload.t
 const { raw } = String;
 const BASIS = 'count, id prefix';
 const SCREEN = 'all six requests of the web UI, id prefix';
+/** These mostly write rows, so the mean leaves them out. */
+const MANY_LINES = ['all lines of a namespace', 'download of 10,000 lines'];
 const OF_CLASSES = raw`\d+\.\d+\.\d+\.\d+:\d{5}`;
 
 const idStartOf = ({ traceId }: Terms): string => traceId.slice(0, 10);
@@ -72,6 +74,11 @@ function pairsOf(url: string, terms: Terms): Record<string, [own: OwnAsk, peer: 
         'code',
       ),
     ],
+    [MANY_LINES[0]]: [
+      own.allLines(`namespace:=${terms.namespace}`),
+      peer.oldest(`{k8s.namespace.name="${terms.namespace}"}`),
+    ],
+    [MANY_LINES[1]]: [own.download, peer.newest('*', 10_000)],
   };
 }
 
@@ -137,7 +144,7 @@ export function scansReport({ text, textBytes, own, peer }: Awaited<ReturnType<t
     '÷ first row': own[name].processorMs / own[BASIS].processorMs,
     '÷ VictoriaLogs': peer[name] && ratioOf(name),
   });
-  const names = Object.keys(peer);
+  const names = Object.keys(peer).filter((name) => !MANY_LINES.includes(name));
   const mean = { query: 'geometric mean', '÷ VictoriaLogs': geometricMean(names.map(ratioOf)) };
   const method = [
     `${shown(textBytes / 1e6)} MB of ${text}.`,
@@ -148,7 +155,7 @@ export function scansReport({ text, textBytes, own, peer }: Awaited<ReturnType<t
   ];
   return {
     title: 'Queries that read the log lines',
-    rows: [...names.map(row), mean, row(SCREEN)],
+    rows: [...names.map(row), mean, ...[SCREEN, ...MANY_LINES].filter((name) => name in own).map(row)],
     method: method.join(' '),
   };
 }

@@ -6,6 +6,7 @@ import { setImmediate } from 'node:timers/promises';
 import fc from 'fast-check';
 import { SearchRun } from '../../../src/api/search/run.ts';
 import { recordsOf } from '../../../src/batch/index.ts';
+import { recordOf } from '../../../src/client/answers.ts';
 import { LoggerError } from '../../../src/errors.ts';
 import { Indexes } from '../../../src/search/blocks/indexes.ts';
 import { PartitionIndex } from '../../../src/search/blocks/partition-index.ts';
@@ -29,8 +30,11 @@ import {
 } from '../../support/search-engine.ts';
 import { FIELDS, ModelTopic, START_MS } from '../../support/search-model.ts';
 
-const seen = ({ rangeIndex: partition, offset, batch }) => {
-  const [record] = recordsOf([Buffer.from(batch)]);
+const seen = ({ rangeIndex: partition, offset, record: given }) => {
+  const [record] =
+    typeof given === 'string'
+      ? [recordOf(`${Buffer.from(given, 'latin1')}}`)]
+      : recordsOf([Buffer.from(given)]);
   assert.equal(record.offset, offset);
   return [partition, offset, record.value?.toString() ?? null];
 };

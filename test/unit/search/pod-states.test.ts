@@ -35,7 +35,7 @@ const OUTPUTS = [
 ];
 const QUERIES = ['', 'stream:event', 'level:debug', 'pod_state:*', 'ready', 'NOT level:info', '/is.*ready/'];
 /** These depend on the offsets, which states take too. */
-const PLACES = ['offset', 'logMs', 'batch', 'members', 'cursor', 'follow', 'searched', 'total', 'readBytes'];
+const PLACES = ['offset', 'logMs', 'record', 'members', 'cursor', 'follow', 'searched', 'total', 'readBytes'];
 
 function storiesOf(hasStates: boolean) {
   const busy = app('busy')

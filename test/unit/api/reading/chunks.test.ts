@@ -4,7 +4,7 @@ import { type TestContext, test } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { BOUNDS } from '../../../../src/api/bounds.ts';
 import { Chunks } from '../../../../src/api/reading/chunks.ts';
-import type { Position } from '../../../../src/api/reading/rows.ts';
+import type { Position } from '../../../../src/batch/json-rows.ts';
 import { releasable } from '../../../../src/lib/buffers.ts';
 import { loopShare } from '../../../../src/lib/loop-share.ts';
 import { MemoryBudget } from '../../../../src/memory/memory-budget.ts';

@@ -2,15 +2,15 @@ import assert from 'node:assert/strict';
 import { isUtf8 } from 'node:buffer';
 import { test } from 'node:test';
 import fc from 'fast-check';
+import { encodeBatch, type LogRecord, stampBatch, thinned } from '../../../src/batch/index.ts';
 import {
   chunkOf,
   LINES,
   type Position,
   type RowFormat,
   SERVER_SENT_EVENTS,
-} from '../../../../src/api/reading/rows.ts';
-import { encodeBatch, type LogRecord, stampBatch, thinned } from '../../../../src/batch/index.ts';
-import { batchWithHeaders } from '../../../support/kafka-batches.ts';
+} from '../../../src/batch/json-rows.ts';
+import { batchWithHeaders } from '../../support/kafka-batches.ts';
 
 const member = (bytes: Buffer | null, text = 'value', base64 = 'base64') =>
   bytes === null || isUtf8(bytes)

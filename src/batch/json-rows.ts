@@ -4,9 +4,9 @@
 // A row can be twelve times as large as its record. So rows are written in chunks of a limited size, and a chunk may end inside a row.
 // The position at which to continue consists of numbers: a reader that waits for its client keeps no batch in memory.
 import { isUtf8 } from 'node:buffer';
-import { NO_TIME, readBlob, type StoredRecord, storedRecordsOf } from '../../batch/index.ts';
-import { LoggerError } from '../../errors.ts';
+import { LoggerError } from '../errors.ts';
 import { ESCAPE_MAX_BYTES, JsonWriter } from './json-writer.ts';
+import { NO_TIME, readBlob, type StoredRecord, storedRecordsOf } from './records.ts';
 
 export interface RowFormat {
   readonly prefixOf: (offset: number) => string;
@@ -69,6 +69,8 @@ const SPLIT_MIN_BYTES = 16 * 1024;
 
 /** Shared, because a chunk is written without a pause. */
 const json = new JsonWriter(0);
+/** The records of a batch share these. */
+let stamp = { timestampMs: -1, epoch: -1, members: NO_BYTES };
 
 /**
  * Writes the rows from `from` on and below `below`, which `batches` must hold without compression. The chunk ends with the first row that
@@ -83,22 +85,14 @@ export function chunkOf(
 ): Chunk {
   const splitBytes = Math.max(2 * maxBytes, SPLIT_MIN_BYTES);
   let { offset, inRow } = from;
-  // The records of a batch share these.
-  let stamp = { timestampMs: -1, epoch: -1, members: NO_BYTES };
   const chunk = (): Chunk => ({ from: from.offset, bytes: json.take(), next: { offset, inRow } });
   try {
     for (const record of storedRecordsOf(batches, offset, below)) {
       if (inRow !== null && record.offset !== offset) break;
       ({ offset } = record);
-      const { timestampMs, epoch } = record;
-      if (timestampMs !== stamp.timestampMs || epoch !== stamp.epoch)
-        stamp = { timestampMs, epoch, members: Buffer.from(`,"timestamp":${timestampMs},"epoch":${epoch}`) };
       if (inRow === null) {
         json.ascii(format.prefixOf(offset));
-        json.ascii('{"offset":');
-        json.whole(offset);
-        json.raw(stamp.members);
-        if ((record.createTimeMs ?? NO_TIME) !== NO_TIME) json.ascii(`,"createTime":${record.createTimeMs}`);
+        writeNumbers(record);
       }
       inRow = writeFields(record, inRow, splitBytes);
       if (inRow !== null) return chunk();
@@ -115,6 +109,27 @@ export function chunkOf(
   // Compaction may have removed the last records.
   offset = below;
   return chunk();
+}
+
+/** The whole row of a small record without its closing brace, with one character for each byte. */
+export function openRowOf(record: StoredRecord): string {
+  try {
+    writeNumbers(record);
+    writeFields(record, null, Number.MAX_SAFE_INTEGER);
+  } catch (error) {
+    json.take();
+    throw error;
+  }
+  return json.takeAsLatin1();
+}
+
+function writeNumbers({ offset, timestampMs, epoch, createTimeMs = NO_TIME }: StoredRecord): void {
+  if (timestampMs !== stamp.timestampMs || epoch !== stamp.epoch)
+    stamp = { timestampMs, epoch, members: Buffer.from(`,"timestamp":${timestampMs},"epoch":${epoch}`) };
+  json.ascii('{"offset":');
+  json.whole(offset);
+  json.raw(stamp.members);
+  if (createTimeMs !== NO_TIME) json.ascii(`,"createTime":${createTimeMs}`);
 }
 
 /** Returns where to continue; null after the last field. */

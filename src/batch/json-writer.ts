@@ -55,6 +55,13 @@ export class JsonWriter {
     return written;
   }
 
+  /** As `take`, with one character for each byte. */
+  takeAsLatin1(): string {
+    const end = this.#end;
+    this.#end = 0;
+    return this.#bytes.toString('latin1', 0, end);
+  }
+
   raw(bytes: Buffer): void {
     this.#reserve(bytes.length);
     this.#bytes.set(bytes, this.#end);
