@@ -1,7 +1,6 @@
 // The HTTP API of a logger: builds it, opens it and closes it. It reaches the logger through LoggerService alone, and answers every error
 // with a problem document.
 
-import { setMaxListeners } from 'node:events';
 import type { Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import type { FastifyInstance } from 'fastify';
@@ -91,11 +90,9 @@ export function createApi(options: ApiOptions): Api {
   const app = createApp(context, options.metrics, options.tls ?? null);
   const listeners = new Listeners(app, context.bounds.tcpKeepAliveMs);
   let closed: Promise<void> | null = null;
-  const closing = new AbortController();
-  // Each event stream that is passed on to the leader listens.
-  setMaxListeners(0, closing.signal);
+  let isClosing = false;
   app.addHook('onRequest', (_request, _reply, done) => {
-    done(closing.signal.aborted ? new LoggerError('shutting-down') : undefined);
+    done(isClosing ? new LoggerError('shutting-down') : undefined);
   });
   if (options.audit) auditRequests(app, options.audit, context.service);
   guard(app, options.access ?? null, {
@@ -105,11 +102,11 @@ export function createApi(options: ApiOptions): Api {
     },
     checkMs: context.bounds.timeoutCheckMs,
   });
-  passSearchesOn(app, context, closing.signal);
+  passSearchesOn(app, context);
   routes(app, context);
 
   const close = async (deadlineMs: number): Promise<void> => {
-    closing.abort();
+    isClosing = true;
     liveReaders.stop();
     searchReaders.stop();
     searchFollowers.stop();

@@ -24,14 +24,7 @@ const REQUEST_FIELDS = [
   'dlog-sender',
   'x-scope-orgid',
 ];
-const SEARCH_FIELDS = [
-  'accept',
-  'last-event-id',
-  'prefer',
-  'x-scope-orgid',
-  'x-query-tags',
-  'x-loki-response-encoding-flags',
-];
+const SEARCH_FIELDS = ['accept', 'prefer', 'x-scope-orgid', 'x-query-tags', 'x-loki-response-encoding-flags'];
 const ANSWER_FIELDS = ['content-type', 'cache-control', 'retry-after', 'www-authenticate', 'dlog-error'];
 const ANSWER_MAX_BYTES = 64 * 1024;
 /** Further requests wait for a connection. The leader closes an idle one later than `timeout`. */

@@ -16,13 +16,15 @@ const SEARCHES = /^(search|loki(?!Tail))/;
 const FINAL_STATUSES: readonly unknown[] = [200, 504];
 const HOP_FIELDS = ['connection', 'keep-alive', 'transfer-encoding'];
 
-/** Must be called after `guard`. `closing` ends event streams. */
-export function passSearchesOn(app: FastifyInstance, context: ApiContext, closing: AbortSignal): void {
+/** Must be called after `guard`. */
+export function passSearchesOn(app: FastifyInstance, context: ApiContext): void {
   const watch = new LeaderWatch(context);
   app.addHook('onRequest', (request, reply, done) => {
     const { headers, method, routeOptions } = request;
     if (!hasPreference(headers.prefer, PREFER_LEADER) || method !== 'GET') return done();
     if (!SEARCHES.test(routeOptions.config.operation?.operationId ?? '')) return done();
+    // A live tail makes no follower index. At the leader, it would take one of few places, and break with each failover.
+    if (wantsEvents(headers.accept)) return done();
     // The follower may have finished its access reviews, and then covers more topics.
     if (FORWARDED in headers) return done(undecidedOf(request) ?? undefined);
     const state = context.service.cluster.leadership();
@@ -36,13 +38,11 @@ export function passSearchesOn(app: FastifyInstance, context: ApiContext, closin
     socket.once('end', end);
     // A response that is piped has as many listeners as Node allows without a warning.
     reply.raw.setMaxListeners(reply.raw.getMaxListeners() + 1).once('close', end);
-    if (wantsEvents(headers.accept)) closing.addEventListener('abort', end);
     void relay(request, reply, () => context.forwarder.search(leader, request, ended.signal)).then(
       (hasAnswered) => {
         stopWatching();
         socket.off('end', end);
         reply.raw.off('close', end);
-        closing.removeEventListener('abort', end);
         if (!hasAnswered) done();
       },
     );
@@ -63,7 +63,7 @@ async function relay(
       return false;
     }
     // The head of a long search comes early. Until its first bytes, this logger can still take over.
-    if (!wantsEvents(request.headers.accept)) await once(answer, 'readable');
+    await once(answer, 'readable');
   } catch {
     return false;
   }

@@ -106,21 +106,16 @@ test('a leader without a free place leaves the search to the follower', async (t
   assert.equal(leader.requests.find(({ route }) => route === '/api/v1/search')?.status, 429);
 });
 
-test('an event stream is passed on, and ends at the leader when its client leaves or the follower stops', async (t) => {
+test("the follower serves an event stream, which takes none of the leader's places", async (t) => {
   const leader = await loggerWith(t, 'line of the leader');
-  const follower = await followerOf(t, leader.url);
-  const streams = () => leader.requests.filter(({ route }) => route === '/api/v1/search').length;
-  const begin = () => fetch(`${follower.url}${SEARCH}&since=0`, { headers: { ...headers, accept: EVENTS } });
+  const { url } = await followerOf(t, leader.url);
+  const { body } = await fetch(`${url}${SEARCH}&since=0`, { headers: { ...headers, accept: EVENTS } });
   let text = '';
-  for await (const chunk of (await begin()).body) {
+  for await (const chunk of body) {
     text += Buffer.from(chunk);
-    if (text.includes('line of the leader')) break;
+    if (/line of the \w+"/.test(text)) break;
   }
-  await eventually('the first stream has ended', () => streams() === 1);
-  const broken = assert.rejects((await begin()).text());
-  await follower.api.close(600_000);
-  await broken;
-  await eventually('the second stream has ended', () => streams() === 2);
+  assert.match(text, /line of the follower/);
 });
 
 async function firstLine(target: string[]): Promise<string | undefined> {
