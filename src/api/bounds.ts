@@ -95,6 +95,8 @@ export const BOUNDS = {
   leaderProbeMs: 1500,
   /** After that, it passes none to that leader for this long. */
   silentLeaderMs: 10 * seconds,
+  /** Responses of the leader that a follower sends at a time. They hold buffers but no place, so it answers further searches itself. */
+  maxRelayedResponses: RESOURCES.searches.places,
   /** Between two reports of progress, and between two searches of an event stream. */
   searchProgressMs: 200,
   searchPauseMs: 100,

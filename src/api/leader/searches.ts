@@ -19,6 +19,7 @@ const HOP_FIELDS = ['connection', 'keep-alive', 'transfer-encoding'];
 /** Must be called after `guard`. */
 export function passSearchesOn(app: FastifyInstance, context: ApiContext): void {
   const watch = new LeaderWatch(context);
+  const room = { left: context.bounds.maxRelayedResponses };
   app.addHook('onRequest', (request, reply, done) => {
     const { headers, method, routeOptions } = request;
     if (!hasPreference(headers.prefer, PREFER_LEADER) || method !== 'GET') return done();
@@ -29,6 +30,7 @@ export function passSearchesOn(app: FastifyInstance, context: ApiContext): void 
     if (FORWARDED in headers) return done(undecidedOf(request) ?? undefined);
     const state = context.service.cluster.leadership();
     if (state.leading || state.leader === null || watch.isSilent(state.leader)) return done();
+    if (room.left === 0) return done();
     const { leader } = state;
     const ended = new AbortController();
     const end = (): void => ended.abort();
@@ -38,7 +40,7 @@ export function passSearchesOn(app: FastifyInstance, context: ApiContext): void 
     socket.once('end', end);
     // A response that is piped has as many listeners as Node allows without a warning.
     reply.raw.setMaxListeners(reply.raw.getMaxListeners() + 1).once('close', end);
-    void relay(request, reply, () => context.forwarder.search(leader, request, ended.signal)).then(
+    void relay(request, reply, room, () => context.forwarder.search(leader, request, ended.signal)).then(
       (hasAnswered) => {
         stopWatching();
         socket.off('end', end);
@@ -49,30 +51,33 @@ export function passSearchesOn(app: FastifyInstance, context: ApiContext): void 
   });
 }
 
-/** Resolves with false if nothing was sent to the client. Does not reject. */
+/** Resolves with false if nothing was sent to the client. Does not reject. `room` counts the responses that may still begin. */
 async function relay(
   request: FastifyRequest,
   reply: FastifyReply,
+  room: { left: number },
   ask: () => Promise<IncomingMessage>,
 ): Promise<boolean> {
   let answer: IncomingMessage;
   try {
     answer = await ask();
-    if (!FINAL_STATUSES.includes(answer.statusCode)) {
-      answer.destroy();
-      return false;
-    }
     // The head of a long search comes early. Until its first bytes, this logger can still take over.
-    await once(answer, 'readable');
+    if (FINAL_STATUSES.includes(answer.statusCode)) await once(answer, 'readable');
   } catch {
+    return false;
+  }
+  if (!FINAL_STATUSES.includes(answer.statusCode) || room.left === 0) {
+    answer.destroy();
     return false;
   }
   request.sample.code = 'forwarded';
   const names = Object.keys(answer.headers).filter((name) => !HOP_FIELDS.includes(name));
   const { raw } = reply.hijack();
   raw.writeHead(answer.statusCode as number, fieldsOf(answer.headers, names)).flushHeaders();
+  room.left -= 1;
   // A failure breaks the client's connection, as it would at the leader.
   await pipeline(answer, raw).catch(() => {});
+  room.left += 1;
   return true;
 }
 

@@ -106,6 +106,28 @@ test('a leader without a free place leaves the search to the follower', async (t
   assert.equal(leader.requests.find(({ route }) => route === '/api/v1/search')?.status, 429);
 });
 
+test('a follower answers by itself while it is sending too many responses of the leader', async (t) => {
+  const open = [];
+  const api = await serving(t, ({ url }, response) => {
+    if (url.endsWith('held')) open.push(response);
+    else response.end('line of the leader');
+  });
+  const { url } = await followerOf(t, api, { bounds: { maxRelayedResponses: 1 } });
+  const held = () => fetch(`${url}${SEARCH}+OR+held`, { headers });
+  const first = held();
+  await eventually('the leader has the first search', () => open.length === 1);
+  const second = held();
+  await eventually('the leader has both searches', () => open.length === 2);
+  open[0].write('line of the leader');
+  const response = await first;
+  open[1].write('line of the leader');
+  assert.match(await (await second).text(), /line of the follower/);
+  assert.equal(await whoAnswers(url + SEARCH), 'follower');
+  open[0].end();
+  assert.equal(await response.text(), 'line of the leader');
+  await eventually('there is room again', async () => (await whoAnswers(url + SEARCH)) === 'leader');
+});
+
 test("the follower serves an event stream, which takes none of the leader's places", async (t) => {
   const leader = await loggerWith(t, 'line of the leader');
   const { url } = await followerOf(t, leader.url);
