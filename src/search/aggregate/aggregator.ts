@@ -62,6 +62,7 @@ export function newestFirst(
     countsRows: aggregator.countsRows === true,
     takeStreams: (...streams) => bounded(aggregator.takeStreams?.(...streams) ?? false),
     wantsRowsAgain: () => aggregator.wantsRowsAgain?.() === true,
+    probeOf: (block) => aggregator.probeOf?.(block),
     takeRows: (...rows) => bounded(aggregator.takeRows?.(...rows)),
   };
   const sink = partitions[0]?.query.needsEntries ? { take: whole.take } : whole;

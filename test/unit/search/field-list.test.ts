@@ -115,3 +115,21 @@ test('an id with a frequent value is counted in full, and so is a field that is 
   await own.index();
   assert.deepEqual(await Array.fromAsync(requests, fieldsOf), expected);
 });
+
+test('a field that is like an id in the newest matches keeps the frequent value of older ones', async () => {
+  const topic = new ModelTopic(1, 'logins');
+  using own = loggerOf(topic, { sizes: { tailBytes: 1, partBytes: 20_000 } });
+  const login = (user) => ({ value: JSON.stringify({ msg: 'login', user }) });
+  append(topic, 2000, () => login('u4711abc'));
+  append(topic, 23_000, () => login(random.uuid()));
+  const topOf = async () => {
+    const { fields, matches } = await own.search({ query: '', output });
+    const { count, exact, values } = fields.find(({ name }) => name === 'user');
+    assert.deepEqual([matches, count, exact, values[0].value], [25_000, 25_000, false, 'u4711abc']);
+    return values[0].count;
+  };
+  // Without an index, it takes three watched values to notice the change.
+  assert.ok((await topOf()) >= 2000 - 3 * 61);
+  await own.index();
+  assert.equal(await topOf(), 2000);
+});
