@@ -10,7 +10,7 @@ export interface Aggregator extends Sink {
   /** About how much of the heap it holds. */
   readonly sizeBytes: number;
   /** True once it wants no more matches. */
-  readonly isFull?: boolean | undefined;
+  readonly isFull?: boolean;
   /** Forgets a part of what it holds, and marks its result as inexact. */
   shrink(): void;
   result(isComplete: boolean): Aggregation;
@@ -61,8 +61,6 @@ export function newestFirst(
       bounded(aggregator.take(entry, records, recordIndex, range)),
     countsRows: aggregator.countsRows === true,
     takeStreams: (...streams) => bounded(aggregator.takeStreams?.(...streams) ?? false),
-    wantsRowsAgain: () => aggregator.wantsRowsAgain?.() === true,
-    probeOf: (block) => aggregator.probeOf?.(block),
     takeRows: (...rows) => bounded(aggregator.takeRows?.(...rows)),
   };
   const sink = partitions[0]?.query.needsEntries ? { take: whole.take } : whole;

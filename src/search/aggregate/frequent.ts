@@ -17,51 +17,32 @@ const BYTES = { value: 80, character: 2 } as const;
 
 export const bytesOf = (text: string): number => BYTES.value + BYTES.character * text.length;
 
-/** A value and its count. `note` is what the counter's owner has found out about the value. */
-interface Tally<Note> {
-  readonly value: string;
-  count: number;
-  note: Note | undefined;
-}
-
-export class Counter<Note = never> {
-  #tallies = new Map<string, Tally<Note>>();
-  /** Neighbouring lines share most of their values. */
-  #latest: Tally<Note> | undefined;
+export class Counter {
+  #counts = new Map<string, number>();
   sizeBytes = 0;
   isExact = true;
-  /** That of the most frequent value. */
-  highestCount = 0;
 
   get size(): number {
-    return this.#tallies.size;
+    return this.#counts.size;
   }
 
-  add(value: string, count: number): Tally<Note> {
-    let tally = this.#latest?.value === value ? this.#latest : this.#tallies.get(value);
-    if (tally === undefined) {
-      tally = { value: copyOf(value), count: 0, note: undefined };
-      this.#tallies.set(tally.value, tally);
-      this.sizeBytes += bytesOf(value);
-    }
-    this.#latest = tally;
-    tally.count += count;
-    if (tally.count > this.highestCount) this.highestCount = tally.count;
+  add(value: string, count: number): void {
+    const before = this.#counts.get(value);
+    this.#counts.set(before === undefined ? copyOf(value) : value, (before ?? 0) + count);
+    if (before === undefined) this.sizeBytes += bytesOf(value);
     if (this.size > VALUES_MAX) this.halve();
-    return tally;
   }
 
   halve(): void {
-    const kept = [...this.#tallies.values()].sort((a, b) => b.count - a.count).slice(0, this.size >> 1);
-    this.#tallies = new Map(kept.map((tally) => [tally.value, tally]));
-    this.#latest = undefined;
-    this.sizeBytes = kept.reduce((sum, { value }) => sum + bytesOf(value), 0);
+    const kept = [...this.#counts].sort(([, a], [, b]) => b - a).slice(0, this.size >> 1);
+    this.#counts = new Map(kept);
+    this.sizeBytes = kept.reduce((sum, [value]) => sum + bytesOf(value), 0);
     this.isExact = false;
   }
 
   top(limit: number): SearchValues['values'] {
     const best: { value: string; count: number }[] = [];
-    this.#tallies.forEach(({ count, value }) => {
+    this.#counts.forEach((count, value) => {
       const beats = (at: number): boolean => {
         const other = best[at];
         return other === undefined || count > other.count || (count === other.count && value < other.value);

@@ -16,23 +16,10 @@ import { Candidates, dropOutside, isWithin } from './candidates.ts';
 import { dropStateRows, dropStateStreams } from './pod-states.ts';
 import type { Verdicts } from './verdicts.ts';
 
-/** Matches that a sink must see before it can take any row of their block. They are not taken by that. */
-export interface Probe {
-  /** YES for the rows to show. */
-  readonly rows: Uint8Array;
-  /** The mask that `takeRows` has left as it was. It gets it again afterwards. */
-  readonly mask: Uint8Array;
-  see(entry: Entry): void;
-}
-
 /** Takes matches from the index. If a method throws DamagedBlock, it must have taken none. */
 export interface IndexSink {
   /** Takes those of the rows with YES that it can answer from the columns, and sets their verdicts to NO. The others are read. */
   takeRows?(block: OpenBlock, mask: Uint8Array, range: Range): void;
-  /** Asked after each read. True if what was read may let `takeRows` take rows of the block that it has left before. */
-  wantsRowsAgain?(): boolean;
-  /** Asked before each read. It returns a probe only once. */
-  probeOf?(block: Block): Probe | undefined;
   /** `takeRows` takes most rows, so it pays to test the unsure lines first. */
   readonly countsRows?: boolean;
   /** Takes all lines in the period of the streams with YES, or none of them and returns false. No stream is unsure. */

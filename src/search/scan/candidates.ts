@@ -3,7 +3,7 @@
 import type { Block, OpenBlock } from '../blocks/block.ts';
 import type { Span } from '../blocks/spans.ts';
 import { has } from '../blocks/vectors.ts';
-import { forRows, NO, UNSURE, wordsOf, YES } from '../filter/match-mask.ts';
+import { UNSURE, wordsOf } from '../filter/match-mask.ts';
 import type { Period } from '../protocol/types.ts';
 import type { Records } from '../records/records.ts';
 
@@ -71,19 +71,6 @@ export class Candidates {
   has(offset: number): boolean {
     const row = offset - this.block.from;
     return row < this.block.rows && (((this.#bits[row >>> 5] as number) >>> (row & 31)) & 1) === 1;
-  }
-
-  /** YES for the wanted rows among these offsets. */
-  maskIn({ from, to }: Span): Uint8Array {
-    const { block } = this;
-    const mask = forRows(block.rows, NO);
-    for (
-      let offset = Math.max(from, block.from), end = Math.min(to, block.from + block.rows);
-      offset < end;
-      offset += 1
-    )
-      if (this.has(offset)) mask[offset - block.from] = YES;
-    return mask;
   }
 
   /** The lowest wanted offset in [from, to), or the highest. Null if there is none. */

@@ -12,7 +12,7 @@ import { NO, UNSURE, YES } from '../filter/match-mask.ts';
 import { AHEAD_MS_MAX, type Range } from '../protocol/types.ts';
 import type { PartitionReader } from '../records/reader.ts';
 import type { Records } from '../records/records.ts';
-import { giveRows, hasNarrowed, type IndexSink, type Probe, planBlock, type Searched } from './block-plan.ts';
+import { giveRows, hasNarrowed, type IndexSink, planBlock, type Searched } from './block-plan.ts';
 import { Candidates, isOutside, isWithin } from './candidates.ts';
 import { isPodState } from './pod-states.ts';
 import { spansToPrefetch } from './prefetch.ts';
@@ -41,8 +41,6 @@ interface Testing {
   readonly candidates: Candidates;
   readonly mask: Uint8Array;
   readonly untested: Scanner;
-  /** Set if the candidates are shown to the sink instead. */
-  readonly probe?: Probe;
 }
 
 /** Matches go to the sink one by one. `candidates` is null where no usable block covers `span`: then all its records are read. */
@@ -268,30 +266,13 @@ export class Walk {
   }
 
   async #read({ span, candidates }: Reading, sink: Sink): Promise<void> {
-    const probe = candidates && sink.probeOf?.(candidates.block);
-    if (probe) {
-      const shown = new Candidates(candidates.block, probe.rows, candidates.period);
-      const untested = this.#scannerOf(this.#left.clipped(span));
-      this.#state = { kind: 'testing', candidates: shown, mask: probe.mask, untested, probe };
-      return;
-    }
     await this.#left.step(span, candidates, (records, recordIndexes) =>
       this.#take(records, recordIndexes, sink),
     );
-    this.#state = candidates === null ? IDLE : this.#readOrLeave(this.#withoutTaken(candidates, sink));
+    this.#state = candidates === null ? IDLE : this.#readOrLeave(candidates);
   }
 
-  /** Offers the sink the rows that are left, if it wants them and all are sure. */
-  #withoutTaken(candidates: Candidates, sink: Sink): Candidates {
-    if (candidates.hasUnsure || !sink.wantsRowsAgain?.() || !this.#left.hasLeft(candidates))
-      return candidates;
-    const mask = candidates.maskIn(this.#left);
-    // If that fails, the rows are read.
-    this.#withBlock(candidates.block, (open) => giveRows(sink, open, mask, this.#parts));
-    return new Candidates(candidates.block, mask, candidates.period);
-  }
-
-  async #testLines({ candidates, mask, untested, probe }: Testing, sink: Sink): Promise<void> {
+  async #testLines({ candidates, mask, untested }: Testing, sink: Sink): Promise<void> {
     const { query, request } = this.#parts;
     const { block } = candidates;
     await untested.step(block, candidates, (records, recordIndexes) => {
@@ -300,13 +281,10 @@ export class Walk {
       const known = this.#knownVerdicts();
       return recordIndexes.every((recordIndex, done) => {
         const offset = records.offsetAt(recordIndex);
-        if (probe) probe.see(records.lazyEntryAt(recordIndex));
-        else {
-          let verdict = known.at(offset);
-          if (verdict === UNSURE) verdict = query.lines?.verdictAt(records, recordIndex, isSparse) ?? UNSURE;
-          known.settle(offset, verdict);
-          mask[offset - block.from] = verdict;
-        }
+        let verdict = known.at(offset);
+        if (verdict === UNSURE) verdict = query.lines?.verdictAt(records, recordIndex, isSparse) ?? UNSURE;
+        known.settle(offset, verdict);
+        mask[offset - block.from] = verdict;
         untested.pass(offset, offset + 1);
         return done % TESTS_IN_A_ROW !== 0 || performance.now() <= endMs;
       });
