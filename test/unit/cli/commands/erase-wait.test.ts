@@ -16,6 +16,10 @@ for (const [title, begun, downPolls, expected] of [
   test(`a member that is down ${title}`, async (t) => {
     t.mock.timers.enable({ apis: ['setTimeout'] });
     syncBuiltinESMExports();
+    t.after(() => {
+      t.mock.timers.reset();
+      syncBuiltinESMExports();
+    });
     let polls = 0;
     let state = null;
     const client = { erasure: async () => (polls++ < downPolls ? DOWN : DONE) };
