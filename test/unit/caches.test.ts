@@ -21,6 +21,7 @@ const EXEMPT = {
   'src/search/fields/mask.ts': 'the key is the text from which the value is computed',
   'src/search/scan/verdicts.ts': 'its mutants are in scans.ts',
   'src/search/summaries/summary.ts': 'the keys are the head of a block, and the cached text itself',
+  'src/search/trouble/scans.ts': 'the key is the text from which the value is computed',
 };
 
 test('each file that creates a cache has a mutant that removes a part of a key, unless it is exempt', () => {
