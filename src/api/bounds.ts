@@ -91,12 +91,6 @@ export const BOUNDS = {
   searchMs: 30 * seconds,
   /** For a query of Loki's API that has no answer by then. Grafana cannot continue one. The chart's data source waits a little longer. */
   lokiQueryMs: 300 * seconds,
-  /** A follower takes back the searches that it has passed on if the leader fails to answer a probe in this time. */
-  leaderProbeMs: 1500,
-  /** After that, it passes none to that leader for this long. */
-  silentLeaderMs: 10 * seconds,
-  /** Responses of the leader that a follower sends at a time. They hold buffers but no place, so it answers further searches itself. */
-  maxRelayedResponses: RESOURCES.searches.places,
   /** Between two reports of progress, and between two searches of an event stream. */
   searchProgressMs: 200,
   searchPauseMs: 100,

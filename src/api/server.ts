@@ -18,7 +18,6 @@ import type { ApiContext, ApiMetrics } from './context.ts';
 import { Senders } from './ingest/repeats/senders.ts';
 import { ingestRoutes } from './ingest/routes.ts';
 import { Forwarder, type LeaderTrust } from './leader/forwarder.ts';
-import { passSearchesOn } from './leader/searches.ts';
 import { lokiRoutes } from './loki/routes.ts';
 import { documentRoutes } from './openapi.ts';
 import { pageRoutes } from './page.ts';
@@ -102,7 +101,6 @@ export function createApi(options: ApiOptions): Api {
     },
     checkMs: context.bounds.timeoutCheckMs,
   });
-  passSearchesOn(app, context);
   routes(app, context);
 
   const close = async (deadlineMs: number): Promise<void> => {

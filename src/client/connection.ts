@@ -69,12 +69,6 @@ export class Connection {
     }
   }
 
-  /** As `exchange`, for a search. It prefers the leader, unless the client was given one logger to ask. */
-  search<T>(call: Call<T>, signal: AbortSignal | undefined, leaderOnly = false): Promise<Exchanged<T>> {
-    const prefersLeader = !leaderOnly && this.settings.seeds.length > 1;
-    return this.exchange(call, { signal, leaderOnly, prefersLeader, repeatable: true });
-  }
-
   /** The configured addresses and those learned from a status. */
   get knownAddresses(): readonly string[] {
     return this.#leader.known;

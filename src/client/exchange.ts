@@ -2,7 +2,6 @@
 // call after retryable failures until it succeeds or its signal aborts. Every address is tried once without a wait. After that the
 // waits double, with jitter, and a server's Retry-After is respected. Meanwhile leader discovery asks the other loggers, and a new
 // leader ends every wait.
-import { PREFER_LEADER, withPreference } from '../contract/index.ts';
 import { ERRORS, type ErrorCode, messageOf } from '../errors.ts';
 import { backoffMs } from '../lib/backoff.ts';
 import { linked } from '../lib/linked.ts';
@@ -35,8 +34,6 @@ export interface CallPolicy {
   readonly signal: AbortSignal;
   /** Only the leader can respond. If another leader becomes known, a repeatable call is moved to it at once. */
   readonly leaderOnly: boolean;
-  /** The first attempt asks a follower to pass the call on. Later ones do not, since the leader may be what has failed. */
-  readonly prefersLeader?: boolean;
   /** False if the call must not be executed twice. It then fails at the first unknown outcome. */
   readonly repeatable: boolean;
   /** An earlier attempt may have stored this write. Its outcome is then never `refused`, whatever the loggers respond. */
@@ -126,12 +123,8 @@ export class Exchange<T> {
           discovery.watch(url, SILENT_MS),
         ]
       : [];
-    const isPassedOn = this.#policy.prefersLeader && this.#attempts === 1;
-    const call = isPassedOn
-      ? { ...this.#call, headers: withPreference(this.#call.headers, PREFER_LEADER) }
-      : this.#call;
     try {
-      return await attempt(http, url, call, link.signal);
+      return await attempt(http, url, this.#call, link.signal);
     } catch {
       // The caller aborted, and the request may have been sent.
       this.#outcomeUnknown ||= this.#writes;

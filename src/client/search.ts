@@ -273,7 +273,8 @@ async function page(
     timeoutMs: (sort === 'time' ? SEARCH_MS : timeoutMs) + OVERRUN_MS + connection.settings.requestTimeoutMs,
     consume: (response) => answerOf(response, limit, onProgress),
   };
-  const answered = await connection.search(call, signal, options.linearizable === true);
+  const leaderOnly = options.linearizable === true;
+  const answered = await connection.exchange(call, { signal, leaderOnly, repeatable: true });
   const { records, end } = answered.value;
   if (records.length === 0 && end.error?.code === TOO_COSTLY)
     throw new ClientError(TOO_COSTLY, end.error.detail, { outcome: 'refused' });
@@ -394,5 +395,5 @@ export async function contextOf(
       return { records: named, source: end.source, complete: end.complete };
     },
   };
-  return (await connection.search(call, signal)).value;
+  return (await connection.exchange(call, { signal, leaderOnly: false, repeatable: true })).value;
 }

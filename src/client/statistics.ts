@@ -126,5 +126,6 @@ export async function aggregate<Result>(
     timeoutMs: waitMs + requestTimeoutMs,
     consume,
   };
-  return (await connection.search(call, signal, options.linearizable === true)).value;
+  const leaderOnly = options.linearizable === true;
+  return (await connection.exchange(call, { signal, leaderOnly, repeatable: true })).value;
 }

@@ -29,24 +29,13 @@ export { INT64 };
 
 export const NDJSON = 'application/x-ndjson';
 export const EVENTS = 'text/event-stream';
-/** The header field that asks a follower to pass a search on to the leader, if it can. */
-export const PREFER_LEADER = { prefer: 'leader' } as const;
 /** Asks for rows without what repeats their source (RFC 7240, section 4.2). */
 export const PREFER_MINIMAL = { prefer: 'return=minimal' } as const;
 
-type Preference = { readonly prefer: string };
-
-/** Keeps the preferences that the fields have already. */
-export const withPreference = (fields: Readonly<Record<string, string>> = {}, { prefer }: Preference) => ({
-  ...fields,
-  prefer: fields.prefer === undefined ? prefer : `${fields.prefer}, ${prefer}`,
-});
-
-export const hasPreference = (field: string | string[] | undefined, { prefer }: Preference): boolean =>
-  field !== undefined &&
+export const prefersMinimal = (field: string | string[] = ''): boolean =>
   String(field)
     .split(',')
-    .some((one) => one.trim() === prefer);
+    .some((one) => one.trim() === PREFER_MINIMAL.prefer);
 
 export const JSON_TYPE = 'application/json';
 export const PROBLEM = 'application/problem+json';

@@ -200,14 +200,8 @@ describe('Grafana’s data sources', () => {
       const objects = await render({ values: { monitoring, api: { open } } });
       const [only, ...others] = fileOf(objects, 'datasource').datasources;
       assert.deepEqual(
-        [only.type, only.url, only.jsonData.httpHeaderName1, only.secureJsonData, others],
-        [
-          'loki',
-          `http://${NAME}.default.svc:8080`,
-          'Prefer',
-          { httpHeaderValue1: 'leader', ...credentials },
-          [],
-        ],
+        [only.type, only.url, only.secureJsonData, others],
+        ['loki', `http://${NAME}.default.svc:8080`, credentials, []],
       );
     }
   });
@@ -220,10 +214,8 @@ describe('Grafana’s data sources', () => {
     assert.deepEqual([sales.url, sales.basicAuth], [`https://${NAME}.default.svc:8080`, true]);
     assert.ok(1000 * sales.jsonData.timeout > BOUNDS.lokiQueryMs);
     assert.equal(sales.jsonData.httpHeaderName1, 'X-Scope-OrgID');
-    assert.equal(sales.jsonData.httpHeaderName2, 'Prefer');
     assert.deepEqual(sales.secureJsonData, {
       httpHeaderValue1: 'sales',
-      httpHeaderValue2: 'leader',
       basicAuthPassword: '$LOGS_TOKEN',
       tlsCACert: '$LOGS_CA',
     });

@@ -19,8 +19,6 @@ datasources:
       manageAlerts: false
       timeout: 310
       httpHeaderName1: X-Scope-OrgID
-      httpHeaderName2: Prefer
     secureJsonData:
       httpHeaderValue1: pods*
-      httpHeaderValue2: leader
       basicAuthPassword: $LOGS_TOKEN

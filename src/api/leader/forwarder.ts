@@ -24,7 +24,6 @@ const REQUEST_FIELDS = [
   'dlog-sender',
   'x-scope-orgid',
 ];
-const SEARCH_FIELDS = ['accept', 'prefer', 'x-scope-orgid', 'x-query-tags', 'x-loki-response-encoding-flags'];
 const ANSWER_FIELDS = ['content-type', 'cache-control', 'retry-after', 'www-authenticate', 'dlog-error'];
 const ANSWER_MAX_BYTES = 64 * 1024;
 /** Further requests wait for a connection. The leader closes an idle one later than `timeout`. */
@@ -42,8 +41,7 @@ export type LeaderTrust = () => string | null;
 
 export class Forwarder {
   readonly #trust: LeaderTrust;
-  /** Searches have their own connections, so that they take none from appends. */
-  readonly #agents = new Map<'POST' | 'GET', { readonly key: string; readonly agent: Agent }>();
+  #agent: { readonly key: string; readonly agent: Agent } | null = null;
 
   constructor(trust: LeaderTrust) {
     this.#trust = trust;
@@ -54,7 +52,7 @@ export class Forwarder {
     let request: ClientRequest | undefined;
     let isSent = false;
     try {
-      const outgoing = this.#open('POST', locationAt(leader, url), signal, {
+      const outgoing = this.#open(locationAt(leader, url), signal, {
         ...credentialsIn(headers),
         ...fieldsOf(headers, REQUEST_FIELDS),
         [FORWARDED]: '1',
@@ -97,20 +95,8 @@ export class Forwarder {
     }
   }
 
-  /** As `get`, for a search. Its connection is kept, because a handshake for each search would load the leader's main thread. */
-  async search(
-    leader: LeaderAddress,
-    { url, headers }: Omit<Forwarded, 'body'>,
-    signal: AbortSignal,
-  ): Promise<IncomingMessage> {
-    const fields = { ...credentialsIn(headers), ...fieldsOf(headers, SEARCH_FIELDS), [FORWARDED]: '1' };
-    const request = this.#open('GET', locationAt(leader, url), signal, fields);
-    request.on('error', () => {}).end();
-    return ((await once(request, 'response')) as [IncomingMessage])[0];
-  }
-
   close(): void {
-    for (const { agent } of this.#agents.values()) agent.destroy();
+    this.#agent?.agent.destroy();
   }
 
   #tls(url: string): { readonly ca?: string; readonly allowPartialTrustChain?: true } {
@@ -118,19 +104,13 @@ export class Forwarder {
     return ca === null ? {} : { ca, allowPartialTrustChain: true };
   }
 
-  #open(
-    method: 'POST' | 'GET',
-    url: string,
-    signal: AbortSignal,
-    headers: Record<string, string>,
-  ): ClientRequest {
+  #open(url: string, signal: AbortSignal, headers: Record<string, string>): ClientRequest {
     const client = clientFor(url);
     const tls = this.#tls(url);
     const key = `${isSecure(url)} ${tls.ca}`;
     // The connections of the former agent finish their requests, and close when they are idle.
-    if (this.#agents.get(method)?.key !== key)
-      this.#agents.set(method, { key, agent: new client.Agent({ ...AGENT, ...tls }) });
-    return client.request(url, { method, agent: this.#agents.get(method)?.agent, headers, signal });
+    if (this.#agent?.key !== key) this.#agent = { key, agent: new client.Agent({ ...AGENT, ...tls }) };
+    return client.request(url, { method: 'POST', agent: this.#agent.agent, headers, signal });
   }
 }
 
@@ -138,7 +118,7 @@ const isSecure = (url: string): boolean => url.startsWith('https:');
 const clientFor = (url: string) =>
   isSecure(url) ? process.getBuiltinModule('node:https') : process.getBuiltinModule('node:http');
 
-export const fieldsOf = (headers: IncomingHttpHeaders, names: readonly string[]): Record<string, string> =>
+const fieldsOf = (headers: IncomingHttpHeaders, names: readonly string[]): Record<string, string> =>
   Object.fromEntries(
     names.flatMap((name) => (headers[name] === undefined ? [] : [[name, String(headers[name])]])),
   );

@@ -7,12 +7,8 @@ import type { Steps } from '../../lib/turns.ts';
 import { type Arbiter, disconnect, type Holder } from '../../memory/arbiter.ts';
 import { LONG_SEARCHES } from '../../memory/queues.ts';
 import { isPauseConfirmed, takenBytesOf } from '../../memory/taken-bytes.ts';
-import { FORWARDED } from '../leader/forwarder.ts';
 import { callerOf, revocationOf } from '../request/access.ts';
 import { hasBody } from '../request/body.ts';
-
-/** A search that a follower has passed on waits this long for a place. Then the follower answers it. */
-const FORWARDED_WAIT_MS = 2000;
 
 export interface ReadersOptions {
   readonly limit: number;
@@ -133,8 +129,7 @@ export class Readers {
     if (arbiter.take(attempt)) return;
     this.#waiting.add(place);
     const mayWait = !areLive || arbiter.waitsForClient;
-    const waitMs = FORWARDED in place.response.req.headers ? FORWARDED_WAIT_MS : undefined;
-    const hasPlace = mayWait && (await arbiter.wait(attempt, place.controller.signal, waitMs));
+    const hasPlace = mayWait && (await arbiter.wait(attempt, place.controller.signal));
     this.#waiting.delete(place);
     if (hasPlace) return;
     if (this.#stopped) throw new LoggerError('shutting-down');

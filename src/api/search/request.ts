@@ -1,6 +1,6 @@
 // The parameters of searches. All are checked before anything is read, except the query, which the search thread parses.
 import type { FastifyRequest } from 'fastify';
-import { hasPreference, PREFER_MINIMAL } from '../../contract/index.ts';
+import { prefersMinimal } from '../../contract/index.ts';
 import { SEARCH_ORDERS, SEARCH_PARAMETERS, SEARCH_SORTS, STATISTICS } from '../../contract/search.ts';
 import { TROUBLE_PARAMETERS } from '../../contract/trouble.ts';
 import { parseDurationMs } from '../../lib/duration.ts';
@@ -170,7 +170,7 @@ export function rowsRequestOf(request: FastifyRequest, scope: CursorScope, maxMs
   if (sort !== null && isByTime !== (sort === 'time'))
     throw invalid('the cursor is from a search with another sort');
   const limit = isLive ? Number.POSITIVE_INFINITY : numberOf('limit', query.limit, SEARCH_PARAMETERS.limit);
-  const rows = { limit, ...formatOf(query), isMinimal: hasPreference(headers.prefer, PREFER_MINIMAL) };
+  const rows = { limit, ...formatOf(query), isMinimal: prefersMinimal(headers.prefer) };
   return {
     ...commonOf(query, maxMs),
     output: isByTime

@@ -9,7 +9,7 @@ import type { AddressInfo } from 'node:net';
 import { buffer } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 import { accessOf, Http, type HttpResponse } from '../../client/internal.ts';
-import { PREFER_LEADER, PROBLEM, withPreference } from '../../contract/index.ts';
+import { PROBLEM } from '../../contract/index.ts';
 import { LoggerError, messageOf, problemOf } from '../../errors.ts';
 import { wholeNumber } from '../../lib/option-values.ts';
 import { type CommandContext, deadlineOf, type Given } from '../context.ts';
@@ -155,11 +155,10 @@ class PageProxy {
     const left = new AbortController();
     response.once('close', () => left.abort());
     const fields = Object.entries(request.headers).filter(([name]) => REQUEST_FIELDS.includes(name));
-    const given = Object.fromEntries(fields) as Record<string, string>;
     const call = {
       method: request.method as 'GET',
       path: String(request.url).slice(this.prefix.length),
-      headers: this.#loggers.length > 1 ? withPreference(given, PREFER_LEADER) : given,
+      headers: Object.fromEntries(fields) as Record<string, string>,
       toLogger: true,
       ...(request.method !== 'GET' && { body: await buffer(request) }),
     };

@@ -33,10 +33,7 @@ data:
         {{- end }}
         {{- /* A logger ends a query after 300 s, and its error says more than that of Grafana. */}}
         {{- $plain := dict "manageAlerts" false "timeout" 310 }}
-        {{- /* Unlike the leader Service, this header also works during a failover and without a leader. Grafana needs numbers without gaps. */}}
-        {{- $last := ternary 1 2 (empty $topic) }}
-        {{- $_ := set $plain (print "httpHeaderName" $last) "Prefer" }}
-        {{- $secret := dict (print "httpHeaderValue" $last) "leader" }}
+        {{- $secret := dict }}
         {{- with $topic }}
         {{- $_ := set $plain "httpHeaderName1" "X-Scope-OrgID" }}
         {{- $tenant := include "distributed-logger.isPerNamespace" (list $ .) | empty | ternary . (print . "*") }}
