@@ -32,13 +32,13 @@ async function clientWith(t, count, line) {
 /** Answers each request with as many rows of this size as it asks for, and returns the limits. */
 async function limitsFor(rowBytes, options) {
   const limits = [];
-  const search = async ({ path }) => {
+  const exchange = async ({ path }) => {
     const limit = Number(new URLSearchParams(path.split('?')[1]).get('limit'));
     limits.push(limit);
     const end = { complete: false, cursor: 'next', follow: 'new', searched: 1, total: 2 };
     return { value: { records: Array(limit).fill({}), end, sizeBytes: limit * rowBytes } };
   };
-  await Array.fromAsync(searchPages({ settings: { topicPath: '' }, search }, { limit: 7500, ...options }));
+  await Array.fromAsync(searchPages({ settings: { topicPath: '' }, exchange }, { limit: 7500, ...options }));
   return limits;
 }
 
