@@ -1,5 +1,5 @@
 // Decides what an erasure of single lines records. The client has chosen them, so the log learns only their offsets.
-import { LINE_ERASURE_LIMITS, type PartitionLines } from '../contract/index.ts';
+import { LINE_ERASURE_LIMITS, type LineErasure, type PartitionLines } from '../contract/index.ts';
 import { LoggerError } from '../errors.ts';
 import { grouped } from '../lib/text.ts';
 import {
@@ -85,7 +85,7 @@ const countOf = (lists: Lists): number =>
 export function lineRequestFor(
   log: DurableLog,
   defaultId: string,
-  lines: readonly PartitionLines[],
+  { lines, lost = [] }: LineErasure,
 ): LineRequest {
   const given = checked(log, defaultId, lines);
   const { atEnd } = log.tables;
@@ -94,7 +94,10 @@ export function lineRequestFor(
   const outcome = last && outcomeOf(last, hasBucket);
   const earlier = (last?.topics ?? []).filter((topic) => topic.lines !== undefined);
   const ofLast = last ? requestedIn(last).filter((topic) => earlier.includes(topic)) : [];
-  const failed = earlier.filter((topic) => (ofLast.includes(topic) ? outcome === 'failed' : !topic.isDone));
+  // A running erasure would fail at a folder that its own request has not named as lost.
+  const lacksFolder = lost.some((folder) => !Object.hasOwn(last?.origins?.newest ?? {}, folder));
+  const isFailing = outcome === 'failed' || (outcome === 'running' && lacksFolder);
+  const failed = earlier.filter((topic) => (ofLast.includes(topic) ? isFailing : !topic.isDone));
   const countWith = (topics: readonly ErasedTopic[]): number => countOf(joined(given, topics));
   if (failed.length === 0 && countWith(ofLast) === countOf(joined(new Map(), ofLast)))
     return { topics: null, forgottenLines: 0 };

@@ -91,7 +91,7 @@ export class Eraser {
   /** What `beginLines` would do. It rejects for the same reasons. */
   async planLines({ lines, lost = [] }: LineErasure): Promise<LineErasurePlan> {
     await this.#parts.replicated.confirmLeadership();
-    const { requested, forgottenLines } = this.#lineRequest(lines);
+    const { requested, forgottenLines } = this.#lineRequest({ lines, lost });
     const survey = requested && (await this.#parts.storage.bucket?.survey(requested, lost));
     const remaining = [...(survey?.remaining ?? []), ...this.#downMembers];
     return { isRepeat: requested === null, forgottenLines, backups: survey?.backups ?? [], remaining };
@@ -101,9 +101,9 @@ export class Eraser {
   async beginLines({ lines, lost = [] }: LineErasure): Promise<void> {
     const { replicated, storage } = this.#parts;
     await replicated.confirmLeadership();
-    const surveyed = lost.length > 0 && this.#lineRequest(lines).requested;
+    const surveyed = lost.length > 0 && this.#lineRequest({ lines, lost }).requested;
     const survey = surveyed ? await storage.bucket?.survey(surveyed, lost) : null;
-    const { id, topics } = this.#lineRequest(lines);
+    const { id, topics } = this.#lineRequest({ lines, lost });
     if (topics === null) return;
     await storage.appends.command(
       noteErasure('request', { id, topics, origins: survey?.origins }),
@@ -111,12 +111,12 @@ export class Eraser {
     );
   }
 
-  #lineRequest(lines: LineErasure['lines']) {
+  #lineRequest(request: LineErasure) {
     const id = this.#log.end;
     const { topics, forgottenLines } = lineRequestFor(
       this.#log,
       this.#parts.service.topics.default.topicId,
-      lines,
+      request,
     );
     return { id, topics, forgottenLines, requested: topics && requestedIn({ id, topics }) };
   }

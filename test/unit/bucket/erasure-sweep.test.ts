@@ -66,6 +66,21 @@ test('after a restore, an erasure of lines names the original folder, and cleans
   assert.deepEqual(await log.living(0), ['[erased]', '[erased]', 'living']);
 });
 
+test('a folder that is named as lost while an erasure of lines runs is cleaned, and naming it again changes nothing', async () => {
+  const first = await original();
+  const log = await erasedLog(
+    { restoreFrom: `${URL}/${folderOf(first)}`, nowMs: first.clock.ms + 1 },
+    first.memory,
+  );
+  await log.save();
+  await log.configure({ 'otlp.format': 'line' });
+  const lines = [{ topic: 'default', topicId: 'default', partition: 0, offsets: [0, 1] }];
+  await log.eraser.beginLines({ lines });
+  await log.eraser.beginLines({ lines, ...lost(first) });
+  assert.equal((await log.eraser.planLines({ lines, ...lost(first) })).isRepeat, true);
+  assert.deepEqual([await log.finish(), await log.copies()], [[], []]);
+});
+
 for (const restores of [1, 2])
   test(`after ${restores} restores, a log erases in the lost folders, and other records stay readable`, async () => {
     const first = await original();
