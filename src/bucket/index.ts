@@ -1,5 +1,5 @@
 // The bucket: backups of the log, which are also where records are read once they have left the volumes. Load this only for a
-// logger or a command that has a bucket. docs/reference/bucket.md describes the objects.
+// logger or a command that has a bucket. docs/internals/bucket.md describes the objects.
 //   - a backup: saver.ts, save.ts, uploads.ts, tidy-plan.ts, tidy.ts;
 //   - reading: reader.ts, extents.ts, objects.ts;
 //   - damage: probe.ts, repair.ts, stand-in.ts;

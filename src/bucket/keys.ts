@@ -1,4 +1,4 @@
-// The names of objects (docs/reference/bucket.md). A log writes only into its own folder. Each name has the stamp of the backup that
+// The names of objects (docs/internals/bucket.md). A log writes only into its own folder. Each name has the stamp of the backup that
 // wrote it, and no stamp is used twice, so nothing is overwritten.
 
 const FOLDER = 'log-\\d{8}-[0-9a-f]{12}';

@@ -1,5 +1,5 @@
 // The store on S3, or on a server with its API. It needs only what all of them offer: PutObject in one part, GetObject with a range,
-// DeleteObject and ListObjectsV2. docs/reference/bucket.md says why.
+// DeleteObject and ListObjectsV2. docs/internals/bucket.md says why.
 
 import { createHash } from 'node:crypto';
 import type { Readable } from 'node:stream';

@@ -1,5 +1,5 @@
 // Encodes records into a record batch as the caller hands them over. Each batch is encoded only once: loggers store, replicate and
-// serve the same bytes (docs/reference/on-disk-format.md). The header holds the producer's epoch and sequence, which are known only
+// serve the same bytes (docs/internals/on-disk-format.md). The header holds the producer's epoch and sequence, which are known only
 // when the batch is sent, so it is written last.
 
 import {

@@ -142,9 +142,9 @@ test("Kafka's command line tools", { timeout: 10 * TIMEOUT_MS }, async (t) => {
   });
 });
 
-test('docs/reference/on-disk-format.md', async () => {
+test('docs/internals/on-disk-format.md', async () => {
   // The tool fails at the zeros after the last record, as the page says.
-  await assert.rejects(runPage('docs/reference/on-disk-format.md'), ({ message }: Error) => {
+  await assert.rejects(runPage('docs/internals/on-disk-format.md'), ({ message }: Error) => {
     assert.match(message, /^baseOffset: 0 .* isvalid: true$/m);
     assert.match(message, /^\| offset: 0 .* payload: Message: 1$/m);
     assert.match(message, /CorruptRecordException: Found record size 0 smaller than minimum record overhead/);

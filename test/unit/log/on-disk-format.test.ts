@@ -1,4 +1,4 @@
-// The files must match docs/reference/on-disk-format.md. This test parses them itself, so a format cannot change by
+// The files must match docs/internals/on-disk-format.md. This test parses them itself, so a format cannot change by
 // accident.
 import assert from 'node:assert/strict';
 import test from 'node:test';
