@@ -50,6 +50,7 @@ import { topics } from './topics.ts';
 import { machine, syncProbe, WARMUP_SECONDS } from './usage.ts';
 import { eraseLines } from './volume/erase-lines.ts';
 import { fillByIngest } from './volume/fill.ts';
+import { firstSearch } from './volume/first-search.ts';
 import { neighbours } from './volume/neighbours.ts';
 import { fullVolume } from './volume/work.ts';
 import { writes } from './volume/writes.ts';
@@ -244,6 +245,12 @@ const WORKS: { readonly [Name in keyof Results]: () => Promise<Results[Name]> } 
   capacity: () => capacity(podsText('300'), whole('seconds', SECONDS, '60')),
   history: () => history(podsText('5000')),
   volume: () => fullVolume(volumeOf()),
+  'first-search': () =>
+    firstSearch({
+      seconds: whole('seconds', SECONDS, '60'),
+      runs: whole('runs', [1, 100], '3'),
+      logs: asked.flags.logs,
+    }),
   neighbours: () => neighbours({ logs: asked.flags.logs, log }),
   writes: () => writes({ logs: asked.flags.logs, log }),
   scans: () => scans(podsText('100')),

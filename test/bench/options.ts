@@ -19,6 +19,7 @@ const USAGE = `usage: npm run bench -- WORK [--json] [flags]
   ingest      [--megabytes N] [--logs FOLDER]                their CPU time in small and large requests, beside VictoriaLogs
   history     [--megabytes N] [--logs FOLDER]                a month in a bucket, searched from a new volume
   volume      [--mebibytes N] [--logs FOLDER]                three full volumes beside the last release: searches, an upgrade, a wiped logger; needs 20 GB
+  first-search [--seconds N] [--runs N] [--logs FOLDER]      a new leader's first search of the last hour, at 10 and 100 GB a day
   neighbours  [--logs FOLDER]                                a short search and the indexer beside costly scans
   writes      [--logs FOLDER]                                a full log's writes, by flush interval and size of the volume
   scans       [--megabytes N] [--logs FOLDER]                queries that must read the log lines, compared with VictoriaLogs

@@ -34,6 +34,7 @@ import type { TopicsResult } from './topics.ts';
 import type { machine, Usage } from './usage.ts';
 import { eraseLinesReport } from './volume/erase-lines.ts';
 import { fillReport } from './volume/fill.ts';
+import { firstSearchReport } from './volume/first-search.ts';
 import { neighboursReport } from './volume/neighbours.ts';
 import { fullVolumeReport } from './volume/work.ts';
 import { writesReport } from './volume/writes.ts';
@@ -318,6 +319,7 @@ const REPORTS = {
   scans: scansReport,
   fill: fillReport,
   erase: eraseLinesReport,
+  'first-search': firstSearchReport,
   history: historyReport,
   arrival: arrivalReport,
   'worst-case': worstCases,

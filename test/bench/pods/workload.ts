@@ -43,7 +43,7 @@ export interface Poll {
 }
 
 const NODES = 4;
-const POLL_MS = 500;
+export const POLL_MS = 500;
 /** Gives requests of about 250 KB, the size at which the collector of a busy node sends. */
 export const FULL_POLL_MS = 5500;
 const SLOW_POLL_MS = 1_800_000;

@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { deliver } from '../../support/full-volume.ts';
 import { requestOf } from '../pods/requests.ts';
-import { Workload } from '../pods/workload.ts';
+import { POLL_MS, Workload } from '../pods/workload.ts';
 
 export class SteadyLines implements AsyncDisposable {
   /** The reasons of the attempts that had to be repeated. */
@@ -14,8 +14,9 @@ export class SteadyLines implements AsyncDisposable {
   readonly #sending: Promise<void>;
   #isOver = false;
 
-  constructor(apis: readonly string[], logs?: string) {
-    const workload = new Workload({ megabytes: 0, logs });
+  /** `rate` is a multiple of 10 GB a day. */
+  constructor(apis: readonly string[], logs?: string, rate = 1) {
+    const workload = new Workload({ megabytes: 10_000 * rate, days: 1, pollMs: POLL_MS, logs });
     workload.nowMs = 1000 * Math.floor(Date.now() / 1000);
     this.startMs = workload.nowMs;
     this.apis = apis;
