@@ -31,19 +31,21 @@ function assertCommands(selected: RegExp, expected: RegExp): void {
 test('commands for Kubernetes name the namespace, unless they concern nodes', () => {
   assertCommands(
     /^(kubectl|cmctl|helm) (?!\w+ nodes?\b|upgrade$)/,
-    /^(?:(?! -- ).)* (--namespace NAMESPACE|--all-namespaces)/,
+    /^(?:(?! -- ).)* (--namespace (LOGGER_|COLLECTOR_)?NAMESPACE|--all-namespaces)/,
   );
 });
 
 test('commands of dlog name the loggers, unless they work on a bucket or a directory', () => {
-  assertCommands(/^dlog (?!bucket|unquarantine)/, / --kube --(namespace|release) NAMESPACE/);
+  assertCommands(/^dlog (?!bucket|unquarantine)/, / --kube --(namespace|release) (LOGGER_)?NAMESPACE/);
 });
 
 test('searches name the release, because their --namespace may select lines', () => {
-  assertCommands(/^dlog (search|logs|patterns|stats|fields|trouble)\b/, / --release NAMESPACE\//);
+  assertCommands(/^dlog (search|logs|patterns|stats|fields|trouble)\b/, / --release (LOGGER_)?NAMESPACE\//);
 });
 
-test('each page that uses NAMESPACE links to its explanation', () => {
+test('a placeholder says whose namespace it is, or its page links to the explanation', () => {
+  for (const name of ['LOGGER_NAMESPACE', 'COLLECTOR_NAMESPACE'])
+    assert.ok(read(INDEX).includes(`| \`${name}\` |`), name);
   const using = PAGES.filter((path) => path !== INDEX && read(path).includes(' NAMESPACE'));
   assert.deepEqual(
     using.filter((path) => !read(path).includes('README.md#names-in-commands')),
