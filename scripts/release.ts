@@ -20,6 +20,7 @@ const MANUAL = [
   'SECURITY.md',
   'LICENSE',
   'docs',
+  'test/bench/README.md',
   'charts',
   'k8s',
 ];

@@ -78,7 +78,7 @@ export const SEGMENT_SIZE_BYTES = 128 * MiB;
 export const SEGMENT_MIN_BYTES = MiB;
 /** Retention deletes whole segments, so a log with a size limit needs at least this many. */
 const SEGMENTS_MIN = 4;
-/** Memory of a logger without records: Node with its heap, as measured (docs/reference/performance.md). */
+/** Memory of a logger without records: Node with its heap, as measured. `npm run bench -- idle` prints it. */
 const BASE_MEMORY_BYTES = 128 * MiB;
 /** The chart's limit of memory, and the default of DLOG_MAX_PENDING_BYTES, which it is made for. */
 export const USUAL_MEMORY_BYTES = 512 * MiB;

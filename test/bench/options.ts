@@ -49,13 +49,13 @@ const USAGE = `usage: npm run bench -- WORK [--json] [flags]
   compare     [--runs N] [--only NAME,…]  in turn with the last release (client-1024, client-100, ndjson, overload, idle, ready),
                                           with NATS (nats-latency, nats-throughput), or without groups (groups)
 
-  figures     [--only SECTION,…] [--write]   the tables of the manual, one after another
+  figures     [--only SECTION,…] [--write]   the tables of test/bench/README.md, one after another
   details     [--only SECTION,…]             further figures, and comparisons with the last release
   scale       [--only SECTION,…]             the cost at ten times the records, topics, partitions, groups and readers
 
 Without a work, it measures throughput, latency and failover in about a minute.
 The first seconds of each work are not counted: 3, or --warmup.
---json prints one object a run; --write puts each table into the page as soon as it is measured.
+--json prints one object a run; --write puts each table into that README as soon as it is measured.
 --logs makes the pods replay the *.log files of a folder, in place of generated text. For path, it is a copy of /var/log/pods, and is read whole.
 --peer measures another product in place of the loggers. It is downloaded on first use.
 --release last measures the last release's loggers, except in failover, and in throughput also its client.

@@ -1,11 +1,10 @@
-// Writes the measured parts of the manual. It replaces the text between `<!-- NAME: … -->` and `<!-- end of NAME -->`, in
-// whichever page has these markers. The rest of each page is written by hand.
+// Writes the measured parts of README.md in this folder. It replaces the text between `<!-- NAME: … -->` and
+// `<!-- end of NAME -->`. The rest of the page is written by hand.
 import { readFile, writeFile } from 'node:fs/promises';
 import { availableParallelism, cpus, totalmem } from 'node:os';
 import manifest from '../../package.json' with { type: 'json' };
 
-export const PAGE = new URL('../../docs/reference/performance.md', import.meta.url);
-export const PAGES: readonly URL[] = [PAGE, new URL('../../docs/how-to/size.md', import.meta.url)];
+export const PAGE = new URL('README.md', import.meta.url);
 
 const BYTES_PER_GIB = 2 ** 30;
 
@@ -21,15 +20,13 @@ export function thisMachine(): string {
   return `${availableParallelism()} cores of ${model}, ${Math.round(totalmem() / BYTES_PER_GIB)} GiB`;
 }
 
-/** Writes the section, followed by its version and machine. Rejects if no page has its markers. */
-export async function writeSection(section: Section, pages = PAGES): Promise<void> {
+/** Writes the section, followed by its version and machine. Rejects if the page lacks its markers. */
+export async function writeSection(section: Section, page = PAGE): Promise<void> {
   const { name, table, machine = thisMachine() } = section;
   const content = `${table}\n\nMeasured with version ${manifest.version} on ${machine}.`;
-  for (const page of pages) {
-    const text = withSection(await readFile(page, 'utf8'), name, content);
-    if (text !== null) return writeFile(page, text);
-  }
-  throw new Error(`the manual has no place for ${name}`);
+  const text = withSection(await readFile(page, 'utf8'), name, content);
+  if (text === null) throw new Error(`the page has no place for ${name}`);
+  await writeFile(page, text);
 }
 
 /** Null if `page` lacks the markers of `name`. */

@@ -1,4 +1,4 @@
-// The measured sections of the manual, and the commands that measure them. Each command runs in its own process. Otherwise
+// The measured sections of README.md, and the commands that measure them. Each command runs in its own process. Otherwise
 // it would start with the heap and the compiled code of the previous one.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -42,34 +42,32 @@ const CHARTS: Readonly<Record<string, Bars>> = {
 
 export const SERIES: Readonly<Record<string, Series>> = {
   figures: {
-    capacity: ['capacity --megabytes 100 --seconds 30'],
-    ingest: ['ingest'],
-    silent: ['silent'],
-    trouble: ['trouble'],
-    machine: ['machine'],
+    'peers-takeover': Object.values(TAKEOVERS),
     appends: [
       ...each('throughput --seconds 5 --size', [1024, 100]).flatMap(besideNats),
       ...besideNats('latency --warmup 20 --seconds 5'),
       'http --seconds 5',
     ],
-    'peers-takeover': Object.values(TAKEOVERS),
+    path: ['path'],
+    ingest: ['ingest'],
     search: ['search --megabytes 200 --seconds 2'],
-    scans: ['scans'],
-    neighbours: ['neighbours'],
-    writes: ['writes'],
-    fill: ['fill'],
-    history: ['history --megabytes 2000'],
-    'kafka-tools': ['kafka'],
+    capacity: ['capacity --megabytes 100 --seconds 30'],
   },
   // The page has no table of these.
   details: {
+    machine: ['machine'],
+    'kafka-tools': ['kafka'],
+    scans: ['scans'],
+    neighbours: ['neighbours'],
+    writes: ['writes'],
+    history: ['history --megabytes 2000'],
+    trouble: ['trouble'],
     'nats-latency': ['compare --only nats-latency'],
     arrival: ['arrival --megabytes 50'],
     cleaning: five('compaction --mebibytes 64 --keys 50000', 'merging --mebibytes 24'),
     bucket: five('bucket --mebibytes 200'),
     volume: ['volume'],
     collector: ['collector'],
-    path: ['path'],
     export: ['export --megabytes 100'],
     groups: ['compare --only groups'],
     overload: five('overload --seconds 8'),
@@ -96,6 +94,8 @@ export const OFF_PAGE: Series = {
   ...SERIES.details,
   takeover: each('failover --runs 10 --signal', ['SIGTERM', 'SIGKILL']),
   compaction: ['compaction --mebibytes 1024 --keys 1000000'],
+  silent: ['silent'],
+  fill: ['fill'],
 };
 
 /** What `npm run bench` measures when no work is named. */

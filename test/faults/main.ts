@@ -6,7 +6,7 @@
 //   -- --strikes N     so many times within each run, under one load if the fault allows that, which is faster
 //   -- --failovers N   in place of the faults, so many deletions and kills of the leader in a row
 //   -- --results FILE  where results are gathered, beside those that are there
-//   -- --write         writes the table in docs/reference/performance.md from them
+//   -- --write         writes the table in test/bench/README.md from them
 import { randomBytes } from 'node:crypto';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';

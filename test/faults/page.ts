@@ -1,4 +1,4 @@
-// Renders the faults of docs/reference/performance.md from the results of the suite. For several runs of a fault, it shows the
+// Renders the faults of test/bench/README.md from the results of the suite. For several runs of a fault, it shows the
 // median and the longest time.
 import { median, quantile } from '../bench/numbers.ts';
 import { published, tableOf } from '../bench/table.ts';
@@ -159,12 +159,12 @@ export function renderConnections(
     String(times.length),
     medianAndLongest(times),
   ]);
-  const command = `npm run bench:service -- ${isChanging ? '--changing' : '--write'}`;
+  const command = `npm run bench:service${isChanging ? ' -- --changing' : ''}`;
   return `${tableOf(head, rows)}\n\nCommand: \`${command}\`.`;
 }
 
 /** Each row has the name of a client of Kafka, and its pause with default and with short timeouts. */
 export function renderLostNode(rows: readonly (readonly string[])[]): string {
-  const head = ['client', 'with its default timeouts', 'with [shorter ones](kafka.md#failover)'];
-  return `${tableOf(head, rows)}\n\nCommand: \`npm run bench:lost-node -- --write\`. One run.`;
+  const head = ['client', 'with its default timeouts', 'with shorter ones'];
+  return `${tableOf(head, rows)}\n\nCommand: \`npm run bench:lost-node\`. One run.`;
 }

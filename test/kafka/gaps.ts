@@ -1,10 +1,9 @@
 // `npm run bench:kafka`: how long each client's producer goes without an acknowledgement when the leader ends, and how many records
-// one without idempotence repeats. With --write, the table goes to docs/reference/performance.md.
+// one without idempotence repeats.
 // BENCH_LOGGER=…/dist/logger/main.js measures the loggers of another build.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { median } from '../bench/numbers.ts';
-import { writeSection } from '../bench/page.ts';
 import { built } from '../bench/rig.ts';
 import { published, tableOf } from '../bench/table.ts';
 import { testConsul } from '../support/consul.ts';
@@ -40,7 +39,6 @@ const { values: asked } = parseArgs({
   options: {
     runs: { type: 'string', default: '5' },
     client: { type: 'string', default: '' },
-    write: { type: 'boolean', default: false },
   },
 });
 
@@ -154,9 +152,7 @@ try {
       );
     all.push(...rows);
   }
-  const table = tableFrom(all, await stack.values());
-  console.log(table);
-  if (asked.write) await writeSection({ name: 'kafka', table });
+  console.log(tableFrom(all, await stack.values()));
 } finally {
   for (const end of ends) await end();
 }

@@ -1,9 +1,6 @@
 // `npm run bench:lost-node`: how long each of Kafka's producers stands still when the leader's node loses power, with its defaults and
 // with short timeouts. All run at once, on this machine, and reach the pods by their addresses. Needs IMAGE and LAB, as the faults do.
-//   -- --write   writes the table to docs/reference/performance.md
 import { setTimeout as sleep } from 'node:timers/promises';
-import { parseArgs } from 'node:util';
-import { writeSection } from '../../bench/page.ts';
 import { CLIENTS, type KafkaClient, type Producing, produce } from '../../kafka/client.ts';
 import { KAFKA_PORT } from '../../support/kube-stack.ts';
 import { Arena } from '../arena.ts';
@@ -17,8 +14,6 @@ const PAUSE_MS = 100;
 const RECORDS = 100_000;
 const WARM_RECORDS = 20;
 const PATIENCE_MS = 100_000;
-
-const { values: asked } = parseArgs({ options: { write: { type: 'boolean', default: false } } });
 
 const withShortTimeouts = (client: KafkaClient): KafkaClient => ({
   ...client,
@@ -76,9 +71,7 @@ try {
     const offMs = Date.now();
     const cells = await Promise.all(producers.map((producer) => standstill(producer, sinceMs, offMs)));
     const rows = clients.map(({ name }, index) => [name, ...cells.slice(2 * index, 2 * index + 2)]);
-    const table = renderLostNode(rows);
-    console.log(table);
-    if (asked.write) await writeSection({ name: 'lost-node', table });
+    console.log(renderLostNode(rows));
   } finally {
     await arena.machine.node('start', node);
   }

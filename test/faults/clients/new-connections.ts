@@ -3,11 +3,9 @@
 //   -- --only TEXT     faults whose name has this in it; may be repeated
 //   -- --changing      while another Service keeps changing
 //   -- --runs N        each so many times
-//   -- --write         writes the table of SIGKILL to docs/reference/performance.md, unless another Service changes
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
-import { writeSection } from '../../bench/page.ts';
 import { eventually, type Namespace } from '../../support/cluster.ts';
 import { apiCall } from '../../support/kube-proxy.ts';
 import { RECOVERY_MS } from '../../support/kube-stack.ts';
@@ -33,7 +31,6 @@ const { values: asked } = parseArgs({
     only: { type: 'string', multiple: true, default: [''] },
     changing: { type: 'boolean', default: false },
     runs: { type: 'string', default: '20' },
-    write: { type: 'boolean', default: false },
   },
 });
 
@@ -88,9 +85,6 @@ try {
     }
     const table = renderConnections(timesMs, asked.changing);
     console.log(`${fault.name}\n\n${table}\n`);
-    // The page says in a sentence that no connection fails after the other faults.
-    if (asked.write && !asked.changing && fault.name.includes('SIGKILL'))
-      await writeSection({ name: 'service', table });
   }
 } finally {
   ended.abort();

@@ -4,7 +4,7 @@
 //   -- --logs FOLDER   replays these real logs, and not generated text
 //   -- --gigabytes N   the higher rate, 100 by default; the machine must sustain it for all three nodes
 //   -- --seconds N     measures each rate for so long
-//   -- --write         writes the tables in docs/how-to/size.md
+//   -- --write         writes the tables in test/bench/README.md
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
-import { mkdtempDisposableSync, readFileSync, writeFileSync } from 'node:fs';
+import { globSync, mkdtempDisposableSync, readFileSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { test } from 'node:test';
 import { pathToFileURL } from 'node:url';
 import manifest from '../../../package.json' with { type: 'json' };
-import { PAGES, writeSection } from '../../bench/page.ts';
+import { PAGE, writeSection } from '../../bench/page.ts';
 import { runSeries, SERIES, withFlags } from '../../bench/series.ts';
 import { aligned, barChart, markdown } from '../../bench/table.ts';
 
@@ -13,7 +13,7 @@ const ROWS = [
   { name: 'the second', 'records/s': 995, 'p50, ms': undefined },
 ];
 
-const readPages = () => PAGES.map((page) => readFileSync(page, 'utf8')).join('\n');
+const readPage = () => readFileSync(PAGE, 'utf8');
 
 /** Runs a series of `ready`, whose result is the command's last word. */
 async function run(series) {
@@ -103,8 +103,8 @@ test("given flags replace a command's own", () => {
   );
 });
 
-test('the pages have one place for each section, which names the command that writes it', () => {
-  const places = readPages().match(/^<!-- .*: made by npm run bench -- .*$/gm);
+test('the page has one place for each section, which names the command that writes it', () => {
+  const places = readPage().match(/^<!-- .*: made by npm run bench -- .*$/gm);
   const expected = Object.entries({ figures: SERIES.figures }).flatMap(([series, sections]) =>
     Object.keys(sections).map(
       (name) => `<!-- ${name}: made by npm run bench -- ${series} --only ${name} --write -->`,
@@ -140,28 +140,33 @@ test('the page gets two digits, and neither goals nor diagnostics, which the ter
   assert.match(written, /^\| failover after SIGKILL, ms \| 160 \| 160 \| 1 \|$/m);
 });
 
-test('each part of the pages that names a command shows its version and machine', () => {
-  const parts = readPages().split(/^(?=#)/m);
+test('each part of the page that names a command shows its version and machine', () => {
+  const parts = readPage().split(/^(?=#)/m);
   const measured = parts.filter((part) => /\bCommands?: `/.test(part));
-  assert.ok(measured.length > 10);
+  assert.ok(measured.length >= 10);
   for (const part of measured) assert.match(part, /^Measured with version \d+\.\d+\.\d+ on .+\.$/m);
 });
 
-test('a section is written only between its markers, in the page that has them, and missing markers are an error', async () => {
-  using directory = mkdtempDisposableSync(`${tmpdir()}/dlog-pages-`);
-  const pages = ['first.md', 'second.md'].map((name) => pathToFileURL(`${directory.path}/${name}`));
-  const texts = () => pages.map((page) => readFileSync(page, 'utf8'));
-  const pageWith = (name, text) =>
+test('the manual leaves measured tables to the page', () => {
+  const measured = globSync('docs/**/*.md').filter((path) =>
+    /made by npm run (bench|test:faults)/.test(readFileSync(path, 'utf8')),
+  );
+  assert.deepEqual(measured, []);
+});
+
+test('a section is written only between its markers, and missing markers are an error', async () => {
+  using directory = mkdtempDisposableSync(`${tmpdir()}/dlog-page-`);
+  const page = pathToFileURL(`${directory.path}/page.md`);
+  const partWith = (name, text) =>
     `# By hand\n\n<!-- ${name}: x -->\n${text}<!-- end of ${name} -->\n\nMore.\n`;
-  const old = pageWith('idle', '\nold\n\nMeasured with version 0.1.0 on a laptop.\n\n');
+  const old = partWith('idle', '\nold\n\nMeasured with version 0.1.0 on a laptop.\n\n');
   const written = `\nnew\n\nMeasured with version ${manifest.version} on a server.\n\n`;
-  const write = (name) => writeSection({ name, table: 'new', machine: 'a server' }, pages);
-  writeFileSync(pages[0], old);
-  writeFileSync(pages[1], pageWith('busy', ''));
+  const write = (name) => writeSection({ name, table: 'new', machine: 'a server' }, page);
+  writeFileSync(page, old + partWith('busy', ''));
 
   await write('busy');
-  assert.deepEqual(texts(), [old, pageWith('busy', written)]);
+  assert.equal(readFileSync(page, 'utf8'), old + partWith('busy', written));
   await write('idle');
-  assert.deepEqual(texts(), [pageWith('idle', written), pageWith('busy', written)]);
+  assert.equal(readFileSync(page, 'utf8'), partWith('idle', written) + partWith('busy', written));
   await assert.rejects(write('other'), /no place for other/);
 });

@@ -77,12 +77,15 @@ test('a time has two digits, and the unit that fits after rounding', () => {
   assert.deepEqual(times, ['7 ms', '230 ms', '1 s', '1.9 s', '61 s']);
 });
 
-test('the page has places for the tables of new connections and of a lost node', () => {
+test('the page has a place for each table that is measured on a cluster', () => {
+  for (const name of ['failovers', 'faults', 'sizing', 'node-rate'])
+    assert.notEqual(withSection(readFileSync(PAGE, 'utf8'), name, ''), null, name);
+});
+
+test('renders the tables of new connections and of a lost node', () => {
   const timesMs = { default: [100, 300, 200] };
-  const withService = withSection(readFileSync(PAGE, 'utf8'), 'service', renderConnections(timesMs, false));
-  const text = withSection(withService, 'lost-node', renderLostNode([['a client', '30 s', 'gives up']]));
-  assert.equal(text.match(/^\| default \| 3 \| 200 ms, 300 ms \|$/gm)?.length, 1);
-  assert.match(text, /^\| a client \| 30 s \| gives up \|$/m);
+  assert.match(renderConnections(timesMs, false), /^\| default \| 3 \| 200 ms, 300 ms \|$/m);
+  assert.match(renderLostNode([['a client', '30 s', 'gives up']]), /^\| a client \| 30 s \| gives up \|$/m);
 });
 
 test('a long gap or a failed call misses the goal', () => {
