@@ -2,7 +2,7 @@
 // time, one epoch and one producer for a whole batch, so readers get the original batches back, without compression.
 //
 // It has one of two layouts. By row, one zstd frame holds the table of the originals, and then their records unchanged. Compact lines are
-// laid out by column (columns/), and searches read those in place. docs/internals/on-disk-format.md has both.
+// laid out by column (columns/), and searches read those in place. README.md has both.
 
 import { crc32c } from '@node-rs/crc32';
 import { inTurns, type Share, type Steps } from '../lib/turns.ts';

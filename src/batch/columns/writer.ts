@@ -1,5 +1,5 @@
 // Merges batches of compact lines by column. Each source stands once, and its lines stand together. They compress better so, and a search
-// for one pod unpacks one page. docs/internals/on-disk-format.md has the layout.
+// for one pod unpacks one page. ../README.md has the layout.
 import { crc32c } from '@node-rs/crc32';
 import { free } from '../../lib/buffers.ts';
 import { eachInSteps, inTurns, type Share, type Steps } from '../../lib/turns.ts';

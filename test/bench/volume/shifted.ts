@@ -23,7 +23,7 @@ export interface Shift {
   readonly ms: number;
 }
 
-/** The sections of a batch with columns (docs/internals/on-disk-format.md), with each page's times cut at the first one. */
+/** The sections of a batch with columns (src/batch/README.md), with each page's times cut at the first one. */
 const sectionsOf = remembered((batch: Buffer) => {
   const reader = new VarintReader(batch, HEADER_SIZE_BYTES + 1, batch.length);
   const blob = (): Buffer => batch.subarray(reader.skip(reader.next()), reader.position);
