@@ -1,4 +1,4 @@
-// The limits that docs/reference/limits.md and guarantees.md name, against the code.
+// The limits that docs/reference/limits.md names, against the code.
 
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
@@ -6,7 +6,6 @@ import { test } from 'node:test';
 import { BOUNDS } from '../../../src/api/bounds.ts';
 import { PRODUCER_EPOCH_MAX, SEQUENCE_MODULUS } from '../../../src/batch/batch.ts';
 import { LINE_ERASURE_LIMITS } from '../../../src/contract/index.ts';
-import { GROUP_RENEWAL_MS } from '../../../src/groups/coordinator.ts';
 import { GROUP_ABANDONED_MS } from '../../../src/groups/eviction.ts';
 import {
   GROUP_ASSIGNMENTS_MAX_BYTES,
@@ -17,7 +16,6 @@ import {
 } from '../../../src/groups/room.ts';
 import { GROUP_PATTERNS_MAX } from '../../../src/groups/subscriptions.ts';
 import {
-  BATCH_MAX_SIZE_BYTES,
   BATCHES_PER_PRODUCER,
   EXPANDED_MAX_BYTES,
   HEADERS_PER_RECORD_MAX,
@@ -25,59 +23,66 @@ import {
   MEMBERS_MAX,
   MESSAGE_MAX_BYTES,
   RECORDS_PER_APPEND_MAX,
-  RESERVE_BYTES,
-  UNWRITTEN_MAX_BYTES,
 } from '../../../src/limits.ts';
 import { PARTITIONED_PRODUCERS_MAX, PRODUCER_EXPIRY_MS } from '../../../src/log/tables/producers.ts';
-import { CATCH_UP_RATE } from '../../../src/logger/driver/log-time.ts';
-import { EPOCHS_MAX } from '../../../src/peers/limits.ts';
-import { DEFAULT_TIMINGS } from '../../../src/replica/index.ts';
 import { LEADER_WAIT_MS } from '../../../src/service/waiters.ts';
 
-const page = ['limits', 'guarantees']
-  .map((name) => readFileSync(new URL(`../../../docs/reference/${name}.md`, import.meta.url), 'utf8'))
-  .join('');
-const UNITS = { KiB: 2 ** 10, MiB: 2 ** 20, s: 1000, h: 3_600_000, days: 86_400_000 };
-const rows = new Map(
-  [...page.matchAll(/^\| `(\w+)` \| ([\d,.]+)(?: (\w+))? \|/gm)].map(([, name, value, unit]) => [
-    name,
-    [Number(value.replaceAll(',', '')), UNITS[unit] ?? 1],
-  ]),
-);
+const page = readFileSync(new URL('../../../docs/reference/limits.md', import.meta.url), 'utf8');
+const UNITS = { KiB: 2 ** 10, MiB: 2 ** 20, s: 1000, days: 86_400_000 };
 
-const LIMITS = {
-  ERASED_LINES_MAX: LINE_ERASURE_LIMITS.lines,
-  KAFKA_RECORDS_PER_BATCH_MAX,
-  MESSAGE_MAX_BYTES,
-  EXPANDED_MAX_BYTES,
-  GROUP_ASSIGNMENTS_MAX_BYTES,
-  RECORDS_PER_APPEND_MAX,
-  HEADERS_PER_RECORD_MAX,
-  BATCH_MAX_SIZE_BYTES,
-  PARTITIONED_PRODUCERS_MAX,
-  PRODUCER_EXPIRY_MS,
-  BATCHES_PER_PRODUCER,
-  PRODUCER_EPOCH_MAX,
-  SEQUENCE_MODULUS,
-  RESERVE_BYTES,
-  UNWRITTEN_MAX_BYTES,
-  LEADER_WAIT_MS,
-  CATCH_UP_RATE,
-  GROUP_ABANDONED_MS,
-  GROUP_RENEWAL_MS,
-  WIDE_GROUPS_MAX_BYTES,
-  GROUPS_MAX_BYTES,
-  GROUP_MAX_BYTES,
-  GROUP_MEMBERS_MAX,
-  GROUP_PATTERNS_MAX,
-  MEMBERS_MAX,
-  EPOCHS_MAX,
+/** The limits in the table below a heading, by the text of their first cell. */
+function limitsUnder(heading: string): Record<string, number> {
+  const section = page.split(/^#+ /m).find((part) => part.startsWith(`${heading}\n`)) ?? '';
+  const [, , ...rows] = section.replace(/\[(.+?)\]\(.+?\)/g, '$1').match(/^\|.*/gm) ?? [];
+  return Object.fromEntries(
+    rows.map((row) => {
+      const [, what, limit] = row.split('|').map((cell) => cell.trim());
+      const [value, unit] = limit.split(' ');
+      return [what, Number(value.replaceAll(',', '')) * (unit === undefined ? 1 : UNITS[unit])];
+    }),
+  );
+}
+
+const TABLES = {
+  Records: {
+    'records in a batch over HTTP': RECORDS_PER_APPEND_MAX,
+    'records in a Kafka batch': KAFKA_RECORDS_PER_BATCH_MAX,
+    "a topic's effective `max.message.bytes`": MESSAGE_MAX_BYTES,
+    'a Kafka batch after decompression': EXPANDED_MAX_BYTES,
+    'headers in a record': HEADERS_PER_RECORD_MAX,
+  },
+  'Log and producers': {
+    'remembered producers': PARTITIONED_PRODUCERS_MAX,
+    'idle time of a producer': PRODUCER_EXPIRY_MS,
+    'remembered batches of a producer': BATCHES_PER_PRODUCER,
+    'epoch of a producer': PRODUCER_EPOCH_MAX,
+    'sequence numbers': SEQUENCE_MODULUS,
+    "an append's wait for a new leader": LEADER_WAIT_MS,
+    'members and offsets of all groups': GROUPS_MAX_BYTES,
+    'idle time of a group': GROUP_ABANDONED_MS,
+    'extra space for wide groups': WIDE_GROUPS_MAX_BYTES,
+    "subscriptions of a group's members": GROUP_MAX_BYTES,
+    'assignments of a classic Kafka group': GROUP_ASSIGNMENTS_MAX_BYTES,
+    'members of a group': GROUP_MEMBERS_MAX,
+    'patterns of a group': GROUP_PATTERNS_MAX,
+    'lines in an erasure': LINE_ERASURE_LIMITS.lines,
+    'loggers in a cluster': MEMBERS_MAX,
+  },
+  HTTP: {
+    connections: BOUNDS.maxConnections,
+    'connections from one address': BOUNDS.maxConnectionsPerAddress,
+    'request line and headers': BOUNDS.maxHeaderBytes,
+    'time to send a request': BOUNDS.requestTimeoutMs,
+    'idle time between requests': BOUNDS.keepAliveTimeoutMs,
+    'time without progress, unless the client awaits a response': BOUNDS.stallTimeoutMs,
+    'time to accept one chunk of a response': BOUNDS.drainTimeoutMs,
+    'concurrent reads of each source: memory, volume and bucket': BOUNDS.maxReads,
+    'concurrent appends on a connection': BOUNDS.maxPipelinedAppends,
+    'waiting requests on a connection': BOUNDS.maxWaitingRequests,
+  },
 };
 
-test('every limit on the page has the value of the code, and no other name is on it', () => {
-  const known: Readonly<Record<string, number>> = { ...LIMITS, ...DEFAULT_TIMINGS, ...BOUNDS };
-  for (const name of [...Object.keys(LIMITS), 'maxConnections', 'requestTimeoutMs'])
-    assert.ok(rows.has(name), `${name} is on the page`);
-  for (const [name, [value, unit]] of rows)
-    assert.equal(value, Number((known[name] / unit).toFixed(1)), name);
-});
+for (const [heading, limits] of Object.entries(TABLES))
+  test(`the table "${heading}" has the values of the code, and no other rows`, () => {
+    assert.deepEqual(limitsUnder(heading), limits);
+  });
