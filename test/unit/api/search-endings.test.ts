@@ -1,5 +1,12 @@
 // Runs the scenarios in test/fixtures/endings, which show how searches end over HTTP. Each file has its commands, a line `----`, and
-// their output. docs/internals/search.md explains the commands. REWRITE=1 writes the outputs.
+// their output. REWRITE=1 writes the outputs. The commands are:
+//
+//   write N, ahead MINUTE     stores one line a minute for N minutes, or one line with a future timestamp
+//   index, keep N             builds the index, or keeps only its newest N blocks
+//   slice SECONDS, refuse N   sets the duration of a slice, or refuses each search after N slices
+//   missing on, missing off   adds or removes a topic that the search cannot read
+//   get ROUTE, loki ROUTE     sends a request with the parameters that follow. `@5` is minute 5
+//   next, rest                follows the cursor once, or to the end
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { test } from 'node:test';

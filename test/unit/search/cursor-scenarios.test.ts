@@ -1,5 +1,5 @@
 // Runs the scenarios in test/fixtures/cursors, whose commands docs/internals/search.md#cursors explains. Each has its commands, a line
-// `----`, and their output. REWRITE=1 writes the outputs.
+// `----`, and their output. `empty N` adds N topics without records. REWRITE=1 writes the outputs.
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { test } from 'node:test';
