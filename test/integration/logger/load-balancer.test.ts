@@ -1,4 +1,4 @@
-// HAProxy with the configuration of docs/how-to/install.md finds the leader, also after a failover.
+// HAProxy with the manual's configuration finds the leader, also after a failover.
 import assert from 'node:assert/strict';
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
@@ -14,11 +14,9 @@ import { Loggers } from '../../support/loggers.ts';
 
 const skip = spawnSync('haproxy', ['-v']).status !== 0 && 'HAProxy is not installed';
 
-/** The configuration of the page, with the addresses of a test. */
+/** The manual's configuration, with the addresses of a test. */
 async function configurationFor(port: number, apis: readonly string[]): Promise<string> {
-  const page = await readFile('docs/how-to/install.md', 'utf8');
-  const [, example] = /^```haproxy\n(.*?)^```$/ms.exec(page) ?? [];
-  assert.ok(example !== undefined);
+  const example = await readFile('docs/how-to/examples/haproxy.cfg', 'utf8');
   return example
     .replace('bind :8080', `bind 127.0.0.1:${port}`)
     .replaceAll(
