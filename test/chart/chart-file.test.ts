@@ -44,7 +44,7 @@ describe('Chart.yaml', () => {
       assert.ok(description.length > 10);
     }
     const page = await readFile('CHANGELOG.md', 'utf8');
-    assert.ok(page.includes(`chart ${chart.version}.\n\n### Upgrade steps`), 'CHANGELOG.md');
+    assert.ok(page.includes(`chart ${chart.version}.\n\n### Breaking changes`), 'CHANGELOG.md');
   });
 
   it('links to pages by https', () => {

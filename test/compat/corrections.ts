@@ -6,7 +6,7 @@ import { fieldsIn, LONG_VALUES } from './long-values.ts';
 import { SCOPE_CORRECTIONS } from './scope-corrections.ts';
 
 export interface Correction {
-  /** Words that describe it in CHANGELOG.md, under the newest "Corrected wrong results". */
+  /** Words that describe it in CHANGELOG.md, under the newest "Fixes". */
   readonly note: string;
   /** Why the release's answer was wrong, and not merely different. */
   readonly reason: string;

@@ -93,9 +93,9 @@ test("the changelog's newest version lists each break, and each correction, whic
   const [, newest] = readFileSync(new URL('../../CHANGELOG.md', import.meta.url), 'utf8').split(/^## /m);
   for (const { note } of BREAKS)
     assert.ok(newest.replace(/\s+/g, ' ').includes(note), `not in the changelog: ${note}`);
-  const corrected = newest.split(/^#+ /m).find((section) => section.startsWith('Corrected wrong results'));
+  const corrected = newest.split(/^### /m).find((section) => section.startsWith('Fixes\n'));
   for (const { note, reason } of CORRECTIONS) {
     assert.ok(reason?.trim(), `no reason: ${note}`);
-    assert.ok(corrected?.replace(/\s+/g, ' ').includes(note), `not among the corrected results: ${note}`);
+    assert.ok(corrected?.replace(/\s+/g, ' ').includes(note), `not among the fixes: ${note}`);
   }
 });

@@ -10,14 +10,16 @@ test('there are at most 16 guides', () => {
   assert.ok(guides.length <= 16, `${guides.length} guides`);
 });
 
-test('each release in the changelog has its upgrade steps, at most ten headlines, and the changes for programs', () => {
-  // The first release had nothing to upgrade from.
-  const releases = read('CHANGELOG.md').split(/^## /m).slice(1, -1);
-  assert.ok(releases.length > 0);
+test('the changelog has two releases, each with its breaking changes and their steps, its additions and its fixes', () => {
+  const releases = read('CHANGELOG.md').split(/^## /m).slice(1);
+  assert.equal(releases.length, 2);
   for (const release of releases) {
     const [title, ...sections] = release.split(/^### /m);
     const headings = sections.map((section) => section.split('\n')[0]);
-    assert.deepEqual(headings, ['Upgrade steps', 'Headlines', 'Changes for programs'], title);
-    assert.ok((sections[1]?.match(/^- /gm) ?? []).length <= 10, title);
+    assert.deepEqual(headings, ['Breaking changes', 'Additions', 'Fixes'], title);
+    const [breaking, ...lists] = sections.map((section) => section.split('\n').slice(1));
+    // The change, who is affected, and what to do.
+    for (const row of breaking.filter((line) => line.startsWith('|'))) assert.match(row, /^(\| \S.* ){3}\|$/);
+    for (const line of lists.flat()) assert.match(line, /^(- |#### |$)/, 'one line for each change');
   }
 });
