@@ -17,6 +17,8 @@ import { UserProject } from '../support/user-project.ts';
 
 const NAME = 'distributed-logger';
 const NAMESPACES = ['logs', 'logs-dev'];
+/** The pod whose log the tutorial searches. */
+const CHECKOUT = ['pod', 'checkout', '--namespace=default', '--ignore-not-found'];
 /** The test uses an existing cluster, and has neither a browser nor a Git checkout. */
 const NOT_RUN = /kind (create|delete) cluster|port-forward|git checkout/;
 const { LAB, IMAGES_LOADED } = process.env;
@@ -78,6 +80,14 @@ async function loadPrometheusImage(): Promise<void> {
   await loadImage(image, folder.path);
 }
 
+/** The tutorial's pod only runs `echo`, so the lab's Node.js image can stand in for BusyBox. */
+async function loadEchoImage(): Promise<void> {
+  const [image] = /busybox:\S+/.exec(page);
+  await using folder = await mkdtempDisposable(join(tmpdir(), 'distributed-logger-image-'));
+  await writeFile(join(folder.path, 'Dockerfile'), 'FROM node:24-slim\nCMD ["sh"]\n');
+  await loadImage(image, folder.path);
+}
+
 describe('the Kubernetes tutorial', () => {
   let project: UserProject;
   let leader: string;
@@ -117,16 +127,23 @@ describe('the Kubernetes tutorial', () => {
   before(async () => {
     const existing = await run('kubectl', ['get', 'namespace', ...NAMESPACES, '--ignore-not-found']);
     assert.equal(existing, '', `this test deletes the namespaces ${NAMESPACES}, so they must not exist yet`);
+    assert.equal(
+      await run('kubectl', ['get', ...CHECKOUT]),
+      '',
+      'this test deletes the pod default/checkout',
+    );
     project = await UserProject.copy();
     await project.copyKubeconfig();
     if (!LAB) return;
     if (!IMAGES_LOADED) await run(LAB, ['consul-image', await imageOf('consul')]);
     await loadPrometheusImage();
     await loadGuardImage();
+    await loadEchoImage();
   });
   after(async () => {
     if (project === undefined) return;
     await project[Symbol.asyncDispose]();
+    await run('kubectl', ['delete', ...CHECKOUT]);
     // Deleting the namespace would leave the ClusterRoles.
     await run('helm', ['uninstall', NAME, '--namespace=logs', '--ignore-not-found']);
     await run('kubectl', ['delete', 'namespace', ...NAMESPACES, '--ignore-not-found']);
@@ -154,6 +171,15 @@ describe('the Kubernetes tutorial', () => {
     await enter(/endpointslices/, routesToLeader);
     await enter(/dlog tail/, (output) => assertConsecutive(numbersIn(output), 6));
     assert.match(await enter(/dlog history/), new RegExp(leader));
+  });
+
+  step("finds a pod's error, also after the pod is deleted", async () => {
+    const linesOf = (output: string) => output.split('\n').filter((line) => line.includes('card declined'));
+    await enter(/^kubectl run checkout/);
+    await enter(/dlog search/, (output) =>
+      assert.deepEqual(linesOf(output), ['checkout  error  card declined']),
+    );
+    assert.deepEqual(linesOf(await enter(/dlog logs/)), ['level=error msg="card declined"']);
   });
 
   step('Prometheus names the new leader', async () => {
