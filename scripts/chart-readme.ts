@@ -27,29 +27,28 @@ export function renderChartReadme({ chart, values, schema, examples }: ChartText
 
 ${description}. This is chart version ${version}, which installs ${name} ${appVersion}. It needs Kubernetes ${kubeVersion.replace('-0', '')} and Helm 3.14 or later.
 
-\`\`\`sh
-helm install demo charts/${name}
-helm test demo --logs
-kubectl get pods --label-columns distributed-logger/role
-\`\`\`
-
 The chart installs a StatefulSet of loggers, a Service that routes to the leader, a Service that routes to all loggers, three Consul
-servers and an example producer. You can use an existing Consul instead. Each logger keeps the whole log on its own volume. \`helm uninstall\` does not delete the
-volumes, and [the installation guide](../../docs/how-to/install.md#uninstall) says how to delete them.
+servers and an example producer. The values file \`values-pods.yaml\` adds a collector of pod logs on each node.
+
+To try the chart from a clone of the repository, follow [the quick start](../../README.md#on-kubernetes). To install a release, follow [the installation guide](../../docs/how-to/install.md).
+The chart archive contains neither these pages nor the examples below. They are in the release file \`manual-${version}.tar.gz\`, where the links on this page work.
+
+## Guides
 
 | to | read |
 | --- | --- |
-| install the chart for the first time | [install](../../docs/how-to/install.md) |
+| use an existing Consul | [install](../../docs/how-to/install.md#use-an-existing-consul) |
 | hand out tokens, or turn on TLS for the API and NetworkPolicies | [secure](../../docs/how-to/secure.md) |
 | collect metrics and get alerts (\`monitoring.enabled\`, \`monitoring.rules.enabled\`) | [monitor](../../docs/how-to/monitor.md) |
 | delete old records | [retention](../../docs/how-to/retention.md) |
 | change volumes or the number of loggers | [resize](../../docs/how-to/install.md#resize) |
 | upgrade (\`helm upgrade --reset-then-reuse-values\`) | [upgrade](../../docs/how-to/upgrade.md) |
+| uninstall, and delete the volumes that \`helm uninstall\` keeps | [uninstall](../../docs/how-to/install.md#uninstall) |
 | set an environment variable that has no chart value (\`logger.extraEnv\`, \`producer.extraEnv\`) | [configuration](../../docs/reference/configuration.md) |
 
 ## Examples
 
-You can pass these example files to \`helm install --values\`. If a file refers to Secrets, create them first. A test renders and validates each file.
+You can pass these example files to \`helm install --values\`. If a file refers to Secrets, create them first.
 
 | values file | purpose |
 | --- | --- |

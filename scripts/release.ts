@@ -96,7 +96,13 @@ export function pointChartAt(directory: string, registry: string): void {
   };
   edit('values.yaml', /^( +repository: )(distributed-logger)$/m, `$1${registry}/$2`);
   edit('Chart.yaml', /^( +image: )(distributed-logger:)/m, `$1${registry}/$2`);
-  edit('README.md', /^helm install /m, `helm pull oci://${registry}/${CHART} --untar --untardir charts\n$&`);
+  const pull = `helm pull oci://${registry}/${CHART} --untar --untardir charts`;
+  const fence = '```';
+  edit(
+    'README.md',
+    /^## Guides$/m,
+    `To download this chart with its values files, run:\n\n${fence}sh\n${pull}\n${fence}\n\n$&`,
+  );
 }
 
 /** Helm's `--values` cannot name a file inside a chart's archive, so the chart's values-*.yaml also lie beside it. */

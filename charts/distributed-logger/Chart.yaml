@@ -1,6 +1,6 @@
 apiVersion: v2
 name: distributed-logger
-description: A small replicated log, with a leader elected through Consul, that keeps every pod's logs searchable under Kubernetes' RBAC
+description: A small replicated log, with a leader elected through Consul, that keeps every pod's logs searchable under Kubernetes RBAC
 type: application
 version: 0.12.0
 appVersion: 0.12.0

@@ -1,4 +1,4 @@
-# The API and the status page through a Gateway, which uses HTTPS to the loggers too.
+# The API and the web UI through a Gateway, which uses HTTPS to the loggers too.
 api:
   tls:
     secretName: distributed-logger-api-tls

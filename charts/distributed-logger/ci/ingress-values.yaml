@@ -1,5 +1,5 @@
-# The API and the status page through an Ingress, with a certificate by cert-manager. Traefik limits neither the size of a body nor
-# the time for an answer. For other controllers, see docs/how-to/install.md.
+# The API and the web UI through an Ingress, with a certificate from cert-manager. Traefik limits neither the size of a body nor
+# the response time. For other controllers, see docs/how-to/install.md.
 ingress:
   enabled: true
   ingressClassName: traefik

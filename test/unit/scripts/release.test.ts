@@ -64,7 +64,7 @@ test('the published chart differs in its default image and in the command that f
   assert.ok(read(chart.path, 'Chart.yaml').includes(`image: ${repository}:${version}\n`));
   assert.match(
     read(chart.path, 'README.md'),
-    /^helm pull oci:\S+\/team\/charts\/distributed-logger .*\nhelm install /m,
+    /^```sh\nhelm pull oci:\S+\/team\/charts\/distributed-logger .*\n```\n\n## Guides$/m,
   );
   assert.throws(() => pointChartAt(chart.path, 'other.example'), /values.yaml has no line/);
 });
