@@ -19,6 +19,7 @@ import { spansToPrefetch } from './prefetch.ts';
 import { Scanner, STEP_MS } from './scanner.ts';
 import { RowVerdicts } from './verdicts.ts';
 
+/** Builds a search's output from the matching records. */
 export interface Sink extends IndexSink {
   /** Takes a match. Returns false if the step should end after it. */
   take(entry: Entry, records: Records, recordIndex: number, range: Range): boolean;
