@@ -33,6 +33,13 @@ export function wordsOf({ buffer, byteOffset, length }: Uint8Array): Int32Array 
   return new Int32Array(buffer);
 }
 
+/** The first row in [from, to) whose verdict is not NO, or else `to`. `words` is `wordsOf(mask)`. */
+export function nextRow(mask: Uint8Array, words: Int32Array, from: number, to: number): number {
+  let row = from;
+  while (row < to && mask[row] === NO) row = words[row >>> 2] === 0 ? (row | 3) + 1 : row + 1;
+  return Math.min(row, to);
+}
+
 export function both(one: MatchMask, other: MatchMask): MatchMask {
   if (typeof one === 'number')
     return typeof other === 'number' ? ((one & other) as MatchMask) : both(other, one);

@@ -106,7 +106,7 @@ function textTest(text: string, isWhole: boolean, field: string | null): ValueTe
   // ms:5 is not 5.3 or -5.
   const isNumber = field !== null && NUMBER.test(phrase);
   const test = (value: string): boolean => {
-    if (value.length < phrase.length) return false;
+    if (isWhole ? value.length !== phrase.length : value.length < phrase.length) return false;
     return isWhole || (isNumber && NUMBER.test(value))
       ? fold(value) === phrase
       : hasPhrase(fold(value), phrase);

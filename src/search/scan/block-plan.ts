@@ -12,7 +12,7 @@ import type { Period, Range, SearchRequest } from '../protocol/types.ts';
 import type { Syntax } from '../query/syntax.ts';
 import { streamFilterOf } from '../summaries/filter-streams.ts';
 import { Summary } from '../summaries/summary.ts';
-import { Candidates, dropOutside, isWithin } from './candidates.ts';
+import { Candidates, dropOutside } from './candidates.ts';
 import { dropStateRows, dropStateStreams } from './pod-states.ts';
 import type { Verdicts } from './verdicts.ts';
 
@@ -105,8 +105,7 @@ export function planBlock(
     .fill(NO, 0, Math.max(0, left.from - from))
     .fill(NO, left.to - from);
   const period = { sinceMs: request.sinceMs, untilMs: request.untilMs };
-  const drop = (low: number, high: number): unknown => mask.fill(NO, low, high);
-  if (!isWithin(block.head, period)) dropOutside(block, period, drop);
+  dropOutside(block, period, mask);
   // The index must not answer for rows that compaction may have removed,
   // or for a block with lines that this reader may not see. Their records decide.
   const mustReadAll = records < rows || predatesReader(block.head, range);
@@ -115,7 +114,7 @@ export function planBlock(
   const tested = rowsToRead <= 0 && sink.countsRows ? linesToTest(block, query, mask) : null;
   if (tested !== null) return { kind: 'test', candidates: new Candidates(block.head, tested, request), mask };
   if (has(mask, YES)) giveRows(sink, block, mask, searched);
-  if (hasNarrowed(request, period)) dropOutside(block, request, drop);
+  if (hasNarrowed(request, period)) dropOutside(block, request, mask);
   if (!has(mask, YES) && !has(mask, UNSURE)) return null;
   return { kind: 'read', candidates: new Candidates(block.head, mask, request) };
 }

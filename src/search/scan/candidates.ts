@@ -3,9 +3,11 @@
 import type { Block, OpenBlock } from '../blocks/block.ts';
 import type { Span } from '../blocks/spans.ts';
 import { has } from '../blocks/vectors.ts';
-import { UNSURE, wordsOf } from '../filter/match-mask.ts';
+import { NO, nextRow, UNSURE, wordsOf } from '../filter/match-mask.ts';
 import type { Period } from '../protocol/types.ts';
 import type { Records } from '../records/records.ts';
+
+const isIn = (timeMs: number, { sinceMs, untilMs }: Period): boolean => timeMs >= sinceMs && timeMs < untilMs;
 
 export const isWithin = (
   { minMs, maxMs }: Pick<Block, 'minMs' | 'maxMs'>,
@@ -17,23 +19,19 @@ export const isOutside = (
   { sinceMs, untilMs }: Period,
 ): boolean => maxMs < sinceMs || minMs >= untilMs;
 
-/** Calls `drop` with the rows [from, to) whose times are outside of the period. */
-export function dropOutside(
-  block: OpenBlock,
-  period: Period,
-  drop: (from: number, to: number) => void,
-): void {
-  const { sinceMs, untilMs } = period;
+/** Sets the rows outside of the period to NO. It reads the times of a part only if that has other verdicts. */
+export function dropOutside(block: OpenBlock, period: Period, mask: Uint8Array): void {
+  if (isWithin(block.head, period)) return;
+  const words = wordsOf(mask);
   for (const part of block.timedParts) {
     if (isWithin(part, period)) continue;
-    const timesMs = isOutside(part, period) ? [] : part.timesMs();
-    let from = part.from;
-    for (let at = 0, { length } = timesMs; at < length; at += 1) {
-      if ((timesMs[at] as number) < sinceMs || (timesMs[at] as number) >= untilMs) continue;
-      if (from < part.from + at) drop(from, part.from + at);
-      from = part.from + at + 1;
+    const { from, to } = part;
+    if (isOutside(part, period)) mask.fill(NO, from, to);
+    let timesMs: Float64Array | undefined;
+    for (let row = nextRow(mask, words, from, to); row < to; row = nextRow(mask, words, row + 1, to)) {
+      timesMs ??= part.timesMs();
+      if (!isIn(timesMs[row - from] as number, period)) mask[row] = NO;
     }
-    drop(from, part.to);
   }
 }
 
@@ -63,9 +61,13 @@ export class Candidates {
   narrow(block: OpenBlock, { sinceMs, untilMs }: Period): void {
     this.period = { sinceMs, untilMs };
     const bits = this.#bits;
-    dropOutside(block, this.period, (from, to) => {
-      for (let row = from; row < to; row += 1) (bits[row >>> 5] as number) &= ~(1 << (row & 31));
-    });
+    for (const part of block.timedParts) {
+      if (isWithin(part, this.period)) continue;
+      const timesMs = isOutside(part, this.period) ? null : part.timesMs();
+      for (let row = part.from; row < part.to; row += 1)
+        if (timesMs === null || !isIn(timesMs[row - part.from] as number, this.period))
+          (bits[row >>> 5] as number) &= ~(1 << (row & 31));
+    }
   }
 
   has(offset: number): boolean {

@@ -27,11 +27,14 @@ export const NAME_FIELDS = ['workload', 'pod', 'service'];
 /** The field `cluster` would also find what a program writes under that name. */
 const PLACE_FIELDS = [labelField('cluster'), 'namespace'];
 const ABSENT: Coded = { codes: null, values: [null], isComplete: true };
+const NOBODY = [...PLACE_FIELDS, ...NAME_FIELDS].map(() => ABSENT);
 
 export interface CountPlan {
   readonly fields: readonly string[];
   /** Lines with none of `fields` do not matter, so blocks without these are skipped. */
   readonly needsField?: boolean;
+  /** `adderOf` does not use the identity, so its columns are not read. */
+  readonly isAnonymous?: boolean;
   readonly bucketOf: BucketOf;
   /** Takes the lines of one workload that have these values of `fields`. */
   adderOf(identity: Identity, values: Values, range: Range): AddCell;
@@ -60,6 +63,7 @@ export class Counter implements Sink {
 
   /** Reads no further name once every line has one. */
   #columnsOf<Found extends Coded | null>(read: (field: string) => Found): (Found | Coded)[] {
+    if (this.#plan.isAnonymous) return [...NOBODY, ...this.#plan.fields.map(read)];
     const names: (Found | Coded)[] = [];
     for (const field of NAME_FIELDS)
       names.push(names.some((one) => one?.codes?.includes(MISSING) === false) ? ABSENT : read(field));

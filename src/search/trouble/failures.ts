@@ -1,9 +1,12 @@
 // Tells a workload's failures apart, and counts each by itself. Lines of one failure differ in names as well as in numbers, so they are
 // grouped by the words that they share. The index can count those words without reading the lines.
 
+import type { CountPlan } from './counter.ts';
+import { OWN_LINES } from './events.ts';
 import type { LineFilter } from './line-filter.ts';
 import type { Line } from './lines.ts';
 import type { Scans, Sliced } from './scans.ts';
+import type { Counts } from './steady.ts';
 import type { Series, Timeline } from './timeline.ts';
 import type { Workload } from './workloads.ts';
 
@@ -38,6 +41,28 @@ export function failuresIn(lines: readonly Line[], filter: LineFilter): Failure[
   });
 }
 
+/** All of a workload's own lines and the errors among them, from the bucket `first` on, in one scan. Throws CutShort. */
+export async function* errorCountsOf(
+  scans: Scans,
+  workload: Workload,
+  timeline: Timeline,
+  first: number,
+): Sliced<Counts> {
+  const [all, bad] = [new Uint32Array(timeline.length), new Uint32Array(timeline.length)];
+  const { bucketOf } = timeline;
+  const adderOf: CountPlan['adderOf'] = (_, [level]) => {
+    const isError = level === 'error' || level === 'fatal';
+    return (timeMs, count) => {
+      const bucket = bucketOf(timeMs);
+      (all[bucket] as number) += count;
+      if (isError) (bad[bucket] as number) += count;
+    };
+  };
+  const wanted = { workload, query: OWN_LINES, period: timeline.periodOf(first, timeline.length - 1) };
+  yield* scans.count(wanted, { fields: ['level'], isAnonymous: true, bucketOf, adderOf });
+  return { all, bad, timeline };
+}
+
 /** From the bucket `first` on. Throws CutShort. */
 export async function* seriesOf(
   scans: Scans,
@@ -52,6 +77,9 @@ export async function* seriesOf(
   const add = (timeMs: number, count: number): void => {
     (series[bucketOf(timeMs)] as number) += count;
   };
-  yield* scans.count({ workload, ...filter, period }, { fields: [], bucketOf, adderOf: () => add });
+  yield* scans.count(
+    { workload, ...filter, period },
+    { fields: [], isAnonymous: true, bucketOf, adderOf: () => add },
+  );
   return series;
 }

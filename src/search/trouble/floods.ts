@@ -3,7 +3,7 @@ import { grouped } from '../../lib/text.ts';
 import type { Period } from '../protocol/types.ts';
 import { commonCauseOf, isClientsFault, isOutage, isTransient, speaksOfFailure } from './cause.ts';
 import { OWN_LINES } from './events.ts';
-import { type Failure, failuresIn, seriesOf } from './failures.ts';
+import { errorCountsOf, type Failure, failuresIn, seriesOf } from './failures.ts';
 import type { LineFilter } from './line-filter.ts';
 import type { Line } from './lines.ts';
 import type { Finding, Rule } from './rule.ts';
@@ -137,12 +137,10 @@ async function* examine(
     if (earlier) series.set(earlier.subarray(0, first));
     return series;
   }
-  const all = yield* counted({ query: OWN_LINES }, fineFrom, census.all);
-  const counts = {
-    bad: yield* counted(filter, recentFrom, areErrors ? census.bad : undefined),
-    all,
-    timeline,
-  };
+  const { all, bad: ofErrors } = yield* errorCountsOf(scans, workload, timeline, fineFrom);
+  all.set(census.all.subarray(0, fineFrom));
+  if (areErrors) ofErrors.set(census.bad.subarray(0, fineFrom));
+  const counts = { bad: areErrors ? ofErrors : yield* counted(filter, recentFrom), all, timeline };
   const tried = new Set<string>();
   let ended: Finding | null = null;
   const samples = samplesIn(counts);

@@ -1,13 +1,13 @@
 // Selects lines by the words of their messages. A term of a query passes over all messages of a block, once for each word. The rules ask
 // for many words in few rows, so this tests only the messages of the rows that the rest of the query has selected, each once.
 import { has } from '../blocks/vectors.ts';
-import { NO, spread, UNSURE, YES } from '../filter/match-mask.ts';
+import { NO, nextRow, spread, UNSURE, wordsOf, YES } from '../filter/match-mask.ts';
 import { type PatternReader, patternReaderOf } from '../filter/patterns.ts';
 import { compileAll } from '../filter/query.ts';
 import type { Period } from '../protocol/types.ts';
 import { parseQuery, type Syntax } from '../query/syntax.ts';
 import type { WalkQuery } from '../scan/block-plan.ts';
-import { dropOutside, isWithin } from '../scan/candidates.ts';
+import { dropOutside } from '../scan/candidates.ts';
 import { COMPLAINT_WORDS } from './cause.ts';
 import { parseRuleQuery } from './fields.ts';
 
@@ -67,17 +67,22 @@ export function narrowed(
       const verdict = query.matches(entry) && verdicts.ofEntry(entry);
       return verdict === 'yes' || (verdict === 'if-5xx' && HAS_5XX.matches(entry));
     },
-    prefilter: query.prefilter,
+    get prefilter() {
+      return query.prefilter;
+    },
     syntax: { kind: 'and', operands: [query.syntax, NEEDS_ROWS] },
     filterBlock(filter) {
       const { block } = filter;
-      const mask = spread(query.filterBlock(filter), block.head.rows);
-      if (!isWithin(block.head, period)) dropOutside(block, period, (from, to) => mask.fill(NO, from, to));
+      const { rows } = block.head;
+      const selected = query.filterBlock(filter);
+      if (selected === NO) return NO;
+      const mask = spread(selected, rows);
+      dropOutside(block, period, mask);
       if (!has(mask, YES) && !has(mask, UNSURE)) return NO;
       const verdictAt = verdicts.ofBlock(block);
       let has5xx: Uint8Array | undefined;
-      for (let row = 0; row < mask.length; row += 1) {
-        if (mask[row] === NO) continue;
+      const words = wordsOf(mask);
+      for (let row = nextRow(mask, words, 0, rows); row < rows; row = nextRow(mask, words, row + 1, rows)) {
         const verdict = verdictAt(row);
         if (verdict === undefined) mask[row] = UNSURE;
         else if (verdict === 'no') mask[row] = NO;

@@ -3,8 +3,7 @@ import { LRUCache } from 'lru-cache';
 import { LoggerError } from '../../errors.ts';
 import { type Aggregator, newestFirst } from '../aggregate/aggregator.ts';
 import { isSourceField } from '../fields/source.ts';
-import { joined } from '../filter/match-mask.ts';
-import { compileAll } from '../filter/query.ts';
+import { compileAll, type Query } from '../filter/query.ts';
 import type { Collector, Hit, PartitionState, Period, SearchRequest, Slice } from '../protocol/types.ts';
 import { invalidQuery, parseQuery, type Syntax } from '../query/syntax.ts';
 import type { WalkQuery } from '../scan/block-plan.ts';
@@ -83,6 +82,8 @@ export class Scans {
     this.#request = request;
     this.#selection = parseQuery(request.query.trim() === '*' ? '' : request.query);
     requireSourceTerms(this.#selection);
+    // The scans compile it only when they need it, which is too late to refuse it.
+    compileAll(this.#selection, request.query);
   }
 
   /** True if the user's query names containers, pods, nodes or labels. */
@@ -103,13 +104,20 @@ export class Scans {
     if (!isWhole) operands.unshift(this.#selection);
     const writer: Syntax = { kind: 'and', operands };
     const content = this.#contents.memo(text);
-    const filters = [
-      this.#masks.filterOf(`${isWhole ? 'all' : 'selected'} of ${selector}`, writer),
-      this.#masks.filterOf(text, content),
-    ];
+    const isAll = isWhole || this.#request.query === '';
+    const ofWriter = this.#masks.filterOf(`${isAll ? 'all' : 'selected'} of ${selector}`, writer);
+    const ofContent = this.#masks.filterOf(text, content);
+    const syntax: Syntax = { kind: 'and', operands: [writer, content] };
+    // Most scans read no record.
+    let forRecords: Query | undefined;
+    const ofRecords = (): Query => (forRecords ??= compileAll(syntax, this.#request.query));
     const compiled: WalkQuery & { syntax: Syntax } = {
-      ...compileAll({ kind: 'and', operands: [writer, content] }, this.#request.query),
-      filterBlock: (filter) => joined(true, filters, (filterBlock) => filterBlock(filter)),
+      syntax,
+      matches: (entry) => ofRecords().matches(entry),
+      get prefilter() {
+        return ofRecords().prefilter;
+      },
+      filterBlock: (filter) => ofContent(filter, ofWriter(filter)),
     };
     const query = narrowed(compiled, wanted, period);
     const request = { ...period, isBackward: true };
@@ -154,7 +162,12 @@ export class Scans {
       times.firstMs = Math.min(times.firstMs, timeMs);
       times.lastMs = Math.max(times.lastMs, timeMs);
     };
-    yield* this.count(wanted, { fields: [], bucketOf: (timeMs) => timeMs, adderOf: () => add });
+    yield* this.count(wanted, {
+      fields: [],
+      isAnonymous: true,
+      bucketOf: (timeMs) => timeMs,
+      adderOf: () => add,
+    });
     return times.lastMs < 0 ? null : times;
   }
 

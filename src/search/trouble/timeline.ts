@@ -39,6 +39,8 @@ export class Timeline {
   lagMs = 0;
   /** The start of each bucket. */
   readonly #startsMs: number[] = [];
+  /** From here on, the buckets are FINE_MS wide. */
+  readonly #fineSinceMs: number;
   #lastFound = 0;
   #fine: Timeline | undefined;
 
@@ -58,6 +60,7 @@ export class Timeline {
         this.#startsMs.push(Math.max(0, startMs));
       }
     this.#startsMs.reverse();
+    this.#fineSinceMs = Math.max(0, period.untilMs - fineMs);
   }
 
   get length(): number {
@@ -105,6 +108,9 @@ export class Timeline {
 
   /** It is called for each row, and most rows share a bucket with the one before. */
   readonly bucketOf = (timeMs: number): number => {
+    const { untilMs } = this.period;
+    if (timeMs >= this.#fineSinceMs && timeMs < untilMs)
+      return this.length - Math.ceil(untilMs / FINE_MS) + Math.floor(timeMs / FINE_MS);
     if (timeMs < this.startMsOf(this.#lastFound) || timeMs >= this.endMsOf(this.#lastFound))
       this.#lastFound = binarySearch(this.length - 1, (bucket) => this.endMsOf(bucket) > timeMs);
     return this.#lastFound;
