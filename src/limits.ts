@@ -59,7 +59,7 @@ export const PAYLOAD_BYTES_MAX = BATCH_MAX_SIZE_BYTES + CHUNK_BYTES;
 export const WINDOW_BYTES = 8 * MiB;
 /** Entries that a receiver keeps while its log changes. A sender that respects its window never has more in flight. */
 export const INBOX_MAX_BYTES = WINDOW_BYTES + PAYLOAD_BYTES_MAX;
-/** Unsent bytes of one link: those of a stream, and of the previous one if it has just ended. */
+/** Unsent bytes of one link: those of a stream, and of the previous one if it has just ended. A link with more is closed. */
 export const SEND_BUFFER_BYTES_MAX = 2 * INBOX_MAX_BYTES;
 /** Appended but not written yet. Bounds the memory if the disk is too slow. */
 export const UNWRITTEN_MAX_BYTES = 256 * MiB;

@@ -1,4 +1,4 @@
-// Checks the guarantees of replication after every step (CONTRIBUTING.md), by comparing everything with the ledger.
+// Checks the guarantees of replication after every step (docs/internals/testing.md), by comparing everything with the ledger.
 
 import { batchesProblem, type ProducerStamp } from '../../src/batch/index.ts';
 import type { RegisterValue } from '../../src/consul/types.ts';

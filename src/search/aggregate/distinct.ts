@@ -1,6 +1,6 @@
 // Counts different values by their 53-bit hashes. Beyond its capacity, a set keeps only the hashes in the lower half of its range, as
 // often as needed, and scales its size up (Wegman's adaptive sampling). The result does not depend on the order of the values, and the
-// union of two sets is the set of all their values.
+// union of two sets is the set of all their values. Hashes can collide: one in two million counts of 100,000 values is too low.
 import { SEARCH_PARAMETERS } from '../../contract/search.ts';
 
 const HASHES = 2 ** 53;

@@ -1,4 +1,5 @@
 // Rules out records for a term that may span fields, such as a phrase or an expression. The index has no lines, so it never gives YES.
+// A phrase spans logfmt fields only through the name of the next field, and JSON fields only if it has JSON punctuation, such as `":`.
 import { remembered } from '../../lib/bounded-cache.ts';
 import type { Contents, OpenBlock } from '../blocks/block.ts';
 import { fold, type Word } from '../words.ts';

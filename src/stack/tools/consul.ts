@@ -8,7 +8,7 @@ import { EnvHttpProxyAgent, fetch } from 'undici';
 import { debianSource } from './debian.ts';
 import { findTool, run, type Source } from './tool.ts';
 
-/** The chart asks for the same version. docs/internals/consul.md says which versions the tests were run with. */
+/** The chart asks for the same version. docs/reference/performance.md#what-is-untested names the tested ones. */
 export const CONSUL_VERSION = '1.22.7';
 const RELEASE_URL = `https://releases.hashicorp.com/consul/${CONSUL_VERSION}`;
 const platform = `${process.platform}-${process.arch}`;

@@ -48,7 +48,7 @@ interface Soak extends Installed {
 }
 
 export async function steadySoak(durationMs: number, random: Random): Promise<void> {
-  assert.ok(process.env.LAB, '--steady needs LAB: see CONTRIBUTING.md');
+  assert.ok(process.env.LAB, '--steady needs LAB: see docs/internals/testing.md');
   assert.ok(durationMs >= MINUTES_MIN * MS_PER_MINUTE, `--steady needs at least ${MINUTES_MIN} minutes`);
   const retentionMs = Math.round(durationMs * RETENTION_SHARE);
   await using cleanup = new AsyncDisposableStack();

@@ -20,7 +20,7 @@ const VALUES = {
 export async function worstCases(prefixes: readonly string[]): Promise<void> {
   const cases = CASES.filter(({ name }) => prefixes.some((prefix) => name.startsWith(prefix)));
   assert.ok(cases.length > 0, `--only takes ${CASES.map(({ name }) => name).join(', ')}`);
-  assert.ok(process.env.LAB, '--worst-cases needs LAB: see CONTRIBUTING.md');
+  assert.ok(process.env.LAB, '--worst-cases needs LAB: see docs/internals/testing.md');
   await using cleanup = new AsyncDisposableStack();
   const { arena } = await install(VALUES, cleanup);
   try {
