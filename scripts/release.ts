@@ -1,5 +1,5 @@
-// `npm run release -- REGISTRY FOLDER [--tag TAG] [--platform LIST]`: builds all that a release of this commit has into an empty
-// folder, and publishes nothing. The chart's default image is REGISTRY/distributed-logger. CONTRIBUTING.md lists the files.
+// `npm run release -- REGISTRY FOLDER [--tag TAG] [--runbooks URL] [--platform LIST]`: builds all files of a release of this commit
+// into an empty folder, and publishes nothing. The chart's default image is REGISTRY/distributed-logger. CONTRIBUTING.md lists the files.
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import * as fs from 'node:fs';
@@ -8,7 +8,7 @@ import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { parse } from 'yaml';
 
-const USAGE = 'usage: npm run release -- REGISTRY FOLDER [--tag TAG] [--platform LIST]';
+const USAGE = 'usage: npm run release -- REGISTRY FOLDER [--tag TAG] [--runbooks URL] [--platform LIST]';
 const NAME = 'distributed-logger';
 const CHART = `charts/${NAME}`;
 const CLIENT = 'packages/client/package.json';
@@ -26,11 +26,15 @@ const MANUAL = [
 ];
 /** A host, an optional port and an optional path. Registries accept lower-case names only. */
 const REGISTRY = /^[a-z0-9][a-z0-9.-]*(:\d+)?(\/[a-z0-9][a-z0-9._-]*)*$/;
+/** Excludes the characters that are special in a quoted YAML string or in the replacement of `String.replace`. */
+const RUNBOOKS_URL = /^https?:\/\/[^\s"\\$]+$/;
 const MAX_OUTPUT_BYTES = 64 * 1024 * 1024;
 
 interface Release {
   readonly version: string;
   readonly registry: string;
+  /** The chart's default for monitoring.rules.runbooks. */
+  readonly runbooks: string | undefined;
   /** Receives the release's files. */
   readonly folder: string;
   /** Holds intermediate files. */
@@ -87,14 +91,15 @@ function packCommand({ version, folder }: Release): void {
   fs.renameSync(join(folder, `${NAME}-${version}.tgz`), join(folder, `dlog-${version}.tgz`));
 }
 
-/** Makes the published image the default of the chart in `directory`, and lets its README fetch the published chart. */
-export function pointChartAt(directory: string, registry: string): void {
+/** Makes the published image and runbooks the defaults of the chart in `directory`, and lets its README fetch the published chart. */
+export function pointChartAt(directory: string, registry: string, runbooks?: string): void {
   const edit = (name: string, pattern: RegExp, replacement: string): void => {
     const text = read(join(directory, name));
     if (!pattern.test(text)) throw new Error(`the chart's ${name} has no line like ${pattern}`);
     fs.writeFileSync(join(directory, name), text.replace(pattern, replacement));
   };
   edit('values.yaml', /^( +repository: )(distributed-logger)$/m, `$1${registry}/$2`);
+  if (runbooks !== undefined) edit('values.yaml', /^( +runbooks: )""$/m, `$1"${runbooks}"`);
   edit('Chart.yaml', /^( +image: )(distributed-logger:)/m, `$1${registry}/$2`);
   const pull = `helm pull oci://${registry}/${CHART} --untar --untardir charts`;
   const fence = '```';
@@ -106,12 +111,12 @@ export function pointChartAt(directory: string, registry: string): void {
 }
 
 /** Helm's `--values` cannot name a file inside a chart's archive, so the chart's values-*.yaml also lie beside it. */
-function packChartAndManual({ version, registry, folder, scratch }: Release): void {
+function packChartAndManual({ version, registry, runbooks, folder, scratch }: Release): void {
   const sources = join(scratch, 'manual.tar');
   run('git', 'archive', '--output', sources, 'HEAD', ...MANUAL);
   run('tar', '-xf', sources, '-C', scratch);
   const chart = join(scratch, CHART);
-  pointChartAt(chart, registry);
+  pointChartAt(chart, registry, runbooks);
   run('helm', 'package', chart, '--destination', folder);
   for (const name of fs.globSync('values-*.yaml', { cwd: chart }))
     fs.copyFileSync(join(chart, name), join(folder, name));
@@ -165,12 +170,19 @@ function writeChecksums({ folder }: Release): void {
 }
 
 function main(): void {
-  const options = { tag: { type: 'string' }, platform: { type: 'string' } } as const;
+  const options = {
+    tag: { type: 'string' },
+    runbooks: { type: 'string' },
+    platform: { type: 'string' },
+  } as const;
   const { values, positionals } = parseArgs({ options, allowPositionals: true });
   const [registry, folder, ...more] = positionals;
   if (registry === undefined || folder === undefined || more.length > 0) throw new Error(USAGE);
   if (!REGISTRY.test(registry))
     throw new Error(`'${registry}' is not a lower-case name such as registry.example/team`);
+  const { runbooks } = values;
+  if (runbooks !== undefined && !RUNBOOKS_URL.test(runbooks))
+    throw new Error(`--runbooks must be a URL such as https://docs.example/runbooks, not '${runbooks}'`);
   const { version } = JSON.parse(read('package.json'));
   checkVersions(values.tag ?? `v${version}`);
   if (fs.existsSync(folder) && fs.readdirSync(folder).length > 0) throw new Error(`${folder} is not empty`);
@@ -179,7 +191,7 @@ function main(): void {
 
   fs.mkdirSync(folder, { recursive: true });
   using scratch = fs.mkdtempDisposableSync(join(tmpdir(), `${NAME}-release-`));
-  const release = { version, registry, folder: resolve(folder), scratch: scratch.path };
+  const release = { version, registry, runbooks, folder: resolve(folder), scratch: scratch.path };
   packCommand(release);
   writeBill(release);
   packChartAndManual(release);

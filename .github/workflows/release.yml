@@ -40,7 +40,7 @@ jobs:
       # Registries accept lower-case names only.
       - run: echo "REGISTRY=ghcr.io/${GITHUB_REPOSITORY_OWNER,,}" >> "$GITHUB_ENV"
       - run: npm ci
-      - run: npm run release -- "$REGISTRY" release --tag "$GITHUB_REF_NAME" --platform linux/amd64,linux/arm64
+      - run: npm run release -- "$REGISTRY" release --tag "$GITHUB_REF_NAME" --runbooks "$GITHUB_SERVER_URL/$GITHUB_REPOSITORY/blob/$GITHUB_REF_NAME/docs/how-to/runbooks" --platform linux/amd64,linux/arm64
       # Skopeo and Helm use Docker's credentials.
       - uses: docker/login-action@4907a6ddec9925e35a0a9e82d7399ccc52663121 # v4.1.0
         with:

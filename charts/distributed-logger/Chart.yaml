@@ -35,3 +35,5 @@ annotations:
       description: A rolling upgrade needs loggers of 0.11.0. Upgrade older ones to 0.11.0 first, or stop them all
     - kind: changed
       description: With api.audit, the chart always declares the topic __audit
+    - kind: changed
+      description: Alerts name their runbook in the annotation runbook, and have runbook_url only if monitoring.rules.runbooks is set

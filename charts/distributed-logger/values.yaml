@@ -562,8 +562,8 @@ monitoring:
     enabled: false
     # Additional labels for the PrometheusRule, for a Prometheus that selects rules by label.
     labels: {}
-    # Base URL of the runbooks. The runbook_url of each alert is this URL, followed by a slash and the file name of the runbook.
-    runbooks: docs/how-to/runbooks
+    # URL at which you serve the folder docs/how-to/runbooks. Each alert then has the annotation runbook_url: this URL, a slash and the file name of its runbook. Empty: alerts only name the file, in the annotation runbook.
+    runbooks: ""
     thresholds:
       # Alert when a follower is more than this many records behind for 5 minutes.
       followerLagRecords: 10000

@@ -72,7 +72,7 @@ describe('the alerts in the chart', () => {
       assert.match(labels.severity ?? '', /^(critical|warning)$/, alert);
       for (const text of ['summary', 'description'])
         assert.ok((annotations[text] ?? '').length > 20, `${alert}: ${text}`);
-      const page = annotations.runbook_url ?? '';
+      const page = annotations.runbook ?? '';
       assert.ok(page.startsWith(`${RUNBOOKS}/`), page);
       const runbook = await readFile(page, 'utf8');
       assert.ok(runbook.includes(`\`${alert}\``), `${page} does not name ${alert}`);
@@ -119,8 +119,17 @@ describe('the alerts in the chart', () => {
       rules: { enabled: true, labels: { release: 'prometheus' }, runbooks: 'https://runbooks.test/logs/' },
     });
     assert.equal(get(objects, 'PrometheusRule', name).metadata.labels?.release, 'prometheus');
-    for (const { annotations } of rulesIn(objects))
+    for (const { annotations } of rulesIn(objects)) {
       assert.match(annotations.runbook_url ?? '', /^https:\/\/runbooks\.test\/logs\/[a-z-]+\.md$/);
+      assert.equal(
+        annotations.runbook_url?.replace('https://runbooks.test/logs', RUNBOOKS),
+        annotations.runbook,
+      );
+    }
+  });
+
+  it('have no runbook link by default', () => {
+    for (const { alert, annotations } of rules) assert.equal(annotations.runbook_url, undefined, alert);
   });
 
   it('count only appends that failed because of the loggers', () => {

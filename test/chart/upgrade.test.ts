@@ -61,6 +61,18 @@ describe('an upgrade from the last release', () => {
       assertReplaceable(await template(last, parameters), await template(chartDirectory, parameters));
     });
 
+  it('keeps the runbook links of an install that sets their URL', async () => {
+    const linksOf = async (chart: string) => {
+      const rules =
+        '--set=monitoring.rules.enabled=true,monitoring.rules.runbooks=https://runbooks.test/logs/';
+      const { groups } = get(await template(chart, [rules]), 'PrometheusRule', NAME).spec;
+      return new Map(groups[0].rules.map(({ alert, annotations }) => [alert, annotations.runbook_url]));
+    };
+    const [before, after] = [await linksOf(last), await linksOf(chartDirectory)];
+    assert.ok(before.size > 30);
+    for (const [alert, link] of before) assert.equal(after.get(alert), link);
+  });
+
   it('restarts no Consul server, if Consul’s version stays the same', async () => {
     const podOf = async (chart: string, parameters: readonly string[]) =>
       get(

@@ -366,7 +366,7 @@ function targetsOf({ all, cluster }: Loggers, producer: string, consul: ConsulCl
 /** Asserts that all templates in the annotations were expanded. */
 function assertReadable({ annotations }: FiringAlert): void {
   for (const [name, text] of Object.entries(annotations)) assert.doesNotMatch(text, /[{}<>]|no value/, name);
-  assert.match(annotations.runbook_url ?? '', /\.md$/);
+  assert.match(annotations.runbook ?? '', /\.md$/);
 }
 
 /** Reads continuously from all loggers that respond, over HTTP and as Kafka's clients do. */

@@ -1,6 +1,6 @@
 # The alerts as a Prometheus rule file with placeholders: <loggers> is the selector of this release's loggers, <statefulset> that of
 # their StatefulSet in kube-state-metrics, <consul> and <collectors> those of the chart's own Consul servers and collectors. The others
-# are values of the same name under monitoring.rules.thresholds. Each alert has a page in docs/how-to/runbooks.
+# are values of the same name under monitoring.rules.thresholds. The template adds runbook_url if monitoring.rules.runbooks is set.
 # <sender> selects the alert sender, and <senderReplicas> is 1 if the release has one.
 #
 # A range such as rate(x[5m]) still contains samples of deleted pods. `and x` keeps only the pods that exist now, so that an alert
@@ -20,7 +20,7 @@ groups:
           summary: No logger leads {{ $labels.logger_cluster }}
           description: >-
             For 30 seconds no logger of {{ $labels.logger_cluster }} in {{ $labels.namespace }} has led. Nothing can be appended.
-          runbook_url: <runbooks>/no-leader.md
+          runbook: docs/how-to/runbooks/no-leader.md
 
       - alert: DistributedLoggerMoreThanOneLeader
         expr: |-
@@ -38,7 +38,7 @@ groups:
           summary: "{{ $value }} loggers of {{ $labels.logger_cluster }} claim to lead"
           description: >-
             Only one of them can commit, since a majority follows one epoch. The others should have stepped down within a second.
-          runbook_url: <runbooks>/more-than-one-leader.md
+          runbook: docs/how-to/runbooks/more-than-one-leader.md
 
       - alert: DistributedLoggerLeaderNotRouted
         expr: |-
@@ -51,7 +51,7 @@ groups:
           description: >-
             {{ $labels.pod }} leads, but the Service has not routed to it for 30 seconds, and no other member could take over.
             Collectors and other clients of the Service cannot append.
-          runbook_url: <runbooks>/leader-not-routed.md
+          runbook: docs/how-to/runbooks/leader-not-routed.md
 
       - alert: DistributedLoggerLeaderNotLabelled
         expr: |-
@@ -65,7 +65,7 @@ groups:
           summary: The leader Service of {{ $labels.logger_cluster }} does not route to the leader
           description: >-
             {{ $labels.pod }} has led for 30 seconds and cannot label its pod. Clients that use the Service cannot append.
-          runbook_url: <runbooks>/label-mismatch.md
+          runbook: docs/how-to/runbooks/label-mismatch.md
 
       - alert: DistributedLoggerLabelMismatch
         expr: |-
@@ -77,7 +77,7 @@ groups:
           summary: "{{ $labels.pod }} cannot set the role labels"
           description: >-
             The leader Service routes by these labels. While they are wrong, it may route to a follower, which redirects clients.
-          runbook_url: <runbooks>/label-mismatch.md
+          runbook: docs/how-to/runbooks/label-mismatch.md
 
       - alert: DistributedLoggerLeadershipFlapping
         expr: |-
@@ -92,7 +92,7 @@ groups:
           summary: The leader of {{ $labels.logger_cluster }} changes too often
           description: >-
             About {{ printf "%.0f" $value }} changes within 15 minutes. Each delays appends for a moment.
-          runbook_url: <runbooks>/leadership-flapping.md
+          runbook: docs/how-to/runbooks/leadership-flapping.md
 
       - alert: DistributedLoggerQuorumAtRisk
         expr: |-
@@ -112,7 +112,7 @@ groups:
           summary: "{{ $labels.logger_cluster }} cannot lose another member"
           description: >-
             Only {{ $value }} members take part, at most a bare majority. Without a majority, nothing can be appended.
-          runbook_url: <runbooks>/quorum-at-risk.md
+          runbook: docs/how-to/runbooks/quorum-at-risk.md
 
       - alert: DistributedLoggerMajorityOnOneNode
         expr: |-
@@ -127,7 +127,7 @@ groups:
           description: >-
             Without that node, the {{ $labels.majority_of }} pods have no majority. Once another node is schedulable, delete the pod
             {{ $labels.pod_to_delete }}.
-          runbook_url: <runbooks>/majority-on-one-node.md
+          runbook: docs/how-to/runbooks/majority-on-one-node.md
 
       - alert: DistributedLoggerFollowerLagging
         expr: |-
@@ -142,7 +142,7 @@ groups:
           description: >-
             According to {{ $labels.pod }}, the follower is far behind, or its log has not been compared with the leader's. It does not
             help to commit new records.
-          runbook_url: <runbooks>/follower-lagging.md
+          runbook: docs/how-to/runbooks/follower-lagging.md
 
       - alert: DistributedLoggerGroupLagging
         expr: |-
@@ -154,7 +154,7 @@ groups:
           summary: The consumer group {{ $labels.group }} is behind in {{ $labels.topic }}
           description: >-
             It has been far behind for 15 minutes, and has {{ $value }} records still to read.
-          runbook_url: <runbooks>/group-lagging.md
+          runbook: docs/how-to/runbooks/group-lagging.md
 
       - alert: DistributedLoggerCommitStalled
         expr: |-
@@ -171,7 +171,7 @@ groups:
           summary: Records of {{ $labels.logger_cluster }} are not being committed
           description: >-
             The leader has records that no majority acknowledges, or stepped down because of that in the last 5 minutes.
-          runbook_url: <runbooks>/commit-stalled.md
+          runbook: docs/how-to/runbooks/commit-stalled.md
 
       - alert: DistributedLoggerSlowFsync
         expr: |-
@@ -188,7 +188,7 @@ groups:
           description: >-
             One in a hundred fsyncs takes {{ $value | humanizeDuration }} or longer. Each acknowledgement waits for the fsyncs of a
             majority.
-          runbook_url: <runbooks>/slow-fsync.md
+          runbook: docs/how-to/runbooks/slow-fsync.md
 
       - alert: DistributedLoggerConsulUnreachable
         expr: |-
@@ -200,7 +200,7 @@ groups:
           summary: "{{ $labels.pod }} cannot reach Consul"
           description: >-
             Appends continue under the present leader, but without Consul no other logger can take over.
-          runbook_url: <runbooks>/consul-unreachable.md
+          runbook: docs/how-to/runbooks/consul-unreachable.md
 
       - alert: DistributedLoggerConsulNoLeader
         expr: |-
@@ -212,7 +212,7 @@ groups:
           summary: The Consul servers of {{ $labels.logger_cluster }} have no leader
           description: >-
             Appends continue while the loggers' leader lives, but no other logger can take over.
-          runbook_url: <runbooks>/consul-servers.md
+          runbook: docs/how-to/runbooks/consul-servers.md
 
       - alert: DistributedLoggerConsulQuorumAtRisk
         expr: |-
@@ -226,7 +226,7 @@ groups:
           summary: A Consul server of {{ $labels.logger_cluster }} is missing, and another loss would stop Consul
           description: >-
             Without a majority of the Consul servers no logger can take over.
-          runbook_url: <runbooks>/consul-servers.md
+          runbook: docs/how-to/runbooks/consul-servers.md
 
       - alert: DistributedLoggerClockWrong
         expr: |-
@@ -239,7 +239,7 @@ groups:
           description: >-
             It differs from the time that a majority of the loggers agrees on. One wrong clock does not affect the log. If a
             majority is ahead, log time follows, and retention by age deletes too early.
-          runbook_url: <runbooks>/clock-wrong.md
+          runbook: docs/how-to/runbooks/clock-wrong.md
 
       - alert: DistributedLoggerLogTimeAhead
         expr: |-
@@ -251,7 +251,7 @@ groups:
           summary: The timestamps in the log of {{ $labels.logger_cluster }} are {{ $value | humanizeDuration }} ahead
           description: >-
             Timestamps never go back. Until the clocks have caught up, new records get the last timestamp, and retention by age deletes late.
-          runbook_url: <runbooks>/clock-wrong.md
+          runbook: docs/how-to/runbooks/clock-wrong.md
 
       - alert: DistributedLoggerRegisterUnreadable
         expr: |-
@@ -263,7 +263,7 @@ groups:
           summary: "{{ $labels.pod }} cannot read the register in Consul"
           description: >-
             The value of its key is invalid. Appends continue under the present leader, but no other logger can take over.
-          runbook_url: <runbooks>/register-unreadable.md
+          runbook: docs/how-to/runbooks/register-unreadable.md
 
       - alert: DistributedLoggerCertificateExpiring
         expr: |-
@@ -275,7 +275,7 @@ groups:
           summary: The {{ $labels.use }} certificate of {{ $labels.pod }} was not renewed in time
           description: >-
             It expires in {{ $value | humanizeDuration }} and should have been renewed by now. After that, connections are refused.
-          runbook_url: <runbooks>/certificate-expiring.md
+          runbook: docs/how-to/runbooks/certificate-expiring.md
 
       - alert: DistributedLoggerCertificateAlmostExpired
         expr: |-
@@ -287,7 +287,7 @@ groups:
           summary: The {{ $labels.use }} certificate of {{ $labels.pod }} is about to expire, or has expired
           description: >-
             It has {{ $value | humanizeDuration }} left. After that, clients (use api) or the other loggers (use peer) refuse to connect.
-          runbook_url: <runbooks>/certificate-expiring.md
+          runbook: docs/how-to/runbooks/certificate-expiring.md
 
       - alert: DistributedLoggerDiskFilling
         expr: |-
@@ -298,7 +298,7 @@ groups:
         annotations:
           summary: The volume of {{ $labels.pod }} is filling
           description: Only {{ $value | humanizePercentage }} of it is free.
-          runbook_url: <runbooks>/disk-filling.md
+          runbook: docs/how-to/runbooks/disk-filling.md
 
       - alert: DistributedLoggerDiskFullSoon
         expr: |-
@@ -314,7 +314,7 @@ groups:
         annotations:
           summary: The volume of {{ $labels.pod }} will be full within <diskFullWithinHours> hours
           description: At the rate of the last hour. Appends are then refused with 507 until there is space.
-          runbook_url: <runbooks>/disk-filling.md
+          runbook: docs/how-to/runbooks/disk-filling.md
 
       - alert: DistributedLoggerDiskFull
         expr: |-
@@ -325,7 +325,7 @@ groups:
           summary: The volume of {{ $labels.pod }} is full
           description: >-
             The logger cannot store records. If it leads, or if a majority of the volumes is full, nothing can be appended.
-          runbook_url: <runbooks>/disk-filling.md
+          runbook: docs/how-to/runbooks/disk-filling.md
 
       - alert: DistributedLoggerKeptNearLimit
         expr: |-
@@ -336,7 +336,7 @@ groups:
         annotations:
           summary: Topics with their own retention will soon be refused
           description: They keep {{ $value | humanizePercentage }} of what the log has room for.
-          runbook_url: <runbooks>/kept-limit.md
+          runbook: docs/how-to/runbooks/kept-limit.md
 
       - alert: DistributedLoggerKeptOverLimit
         expr: |-
@@ -346,7 +346,7 @@ groups:
         annotations:
           summary: Appends to topics with their own retention are refused
           description: They keep more than half of the log's retention by size. Nothing that they keep is deleted.
-          runbook_url: <runbooks>/kept-limit.md
+          runbook: docs/how-to/runbooks/kept-limit.md
 
       - alert: DistributedLoggerTooManyTopics
         expr: |-
@@ -357,7 +357,7 @@ groups:
         annotations:
           summary: New namespaces get no topic
           description: Their lines are stored in the parent topic, which their teams cannot read.
-          runbook_url: <runbooks>/too-many-topics.md
+          runbook: docs/how-to/runbooks/too-many-topics.md
 
       - alert: DistributedLoggerTopicFlooded
         expr: |-
@@ -374,7 +374,7 @@ groups:
           summary: The topic {{ $labels.topic }} is flooded
           description: >-
             It gets {{ $value | humanize }} records a second, far more than usual. Once the budget is full, its own history gets shorter.
-          runbook_url: <runbooks>/flood.md
+          runbook: docs/how-to/runbooks/flood.md
 
       - alert: DistributedLoggerBucketUnusable
         expr: |-
@@ -385,7 +385,7 @@ groups:
         annotations:
           summary: The bucket of {{ $labels.pod }} cannot be used
           description: Old records cannot be read, and the volumes keep everything that is not saved.
-          runbook_url: <runbooks>/bucket-unusable.md
+          runbook: docs/how-to/runbooks/bucket-unusable.md
 
       - alert: DistributedLoggerBackupOld
         expr: |-
@@ -398,7 +398,7 @@ groups:
         annotations:
           summary: The backup of {{ $labels.logger_cluster }} is old
           description: Records of the last {{ $value | humanizeDuration }} are not in the bucket.
-          runbook_url: <runbooks>/bucket-unusable.md
+          runbook: docs/how-to/runbooks/bucket-unusable.md
 
       - alert: DistributedLoggerBucketDamaged
         expr: |-
@@ -408,7 +408,7 @@ groups:
         annotations:
           summary: An object in the bucket of {{ $labels.pod }} is missing or damaged
           description: Its records cannot be read. dlog health names it.
-          runbook_url: <runbooks>/bucket-damaged.md
+          runbook: docs/how-to/runbooks/bucket-damaged.md
 
       - alert: DistributedLoggerLogDamaged
         expr: |-
@@ -423,7 +423,7 @@ groups:
           summary: The log of {{ $labels.pod }} is damaged
           description: >-
             Its disk does not return what was stored, and it could not repair that from another logger.
-          runbook_url: <runbooks>/log-damaged.md
+          runbook: docs/how-to/runbooks/log-damaged.md
 
       - alert: DistributedLoggerAppendErrors
         expr: |-
@@ -446,7 +446,7 @@ groups:
           summary: "{{ $value | humanizePercentage }} of the appends to {{ $labels.logger_cluster }} fail"
           description: >-
             The loggers cause these errors, not the clients. Clients that retry with a producer id and sequence lose and duplicate nothing.
-          runbook_url: <runbooks>/append-errors.md
+          runbook: docs/how-to/runbooks/append-errors.md
 
       - alert: DistributedLoggerCollectorBehind
         # A collector that keeps up is idle between two polls of its files. That for Events has no queue.
@@ -467,7 +467,7 @@ groups:
           summary: The collector {{ $labels.pod }} is behind
           description: >-
             The newest lines of its node are not stored yet. They are lost if the kubelet deletes their files first.
-          runbook_url: <runbooks>/collector-behind.md
+          runbook: docs/how-to/runbooks/collector-behind.md
 
       - alert: DistributedLoggerCollectorLostLines
         # A collector finds most losses when it starts, before the first scrape, so a new series above 0 counts too. The long range
@@ -492,7 +492,7 @@ groups:
           summary: "The collector {{ $labels.pod }} has lost log lines: {{ $labels.reason }}"
           description: >-
             Some log lines or Kubernetes Events will never be stored. The runbook explains each reason, and where to find the notices.
-          runbook_url: <runbooks>/collector-lost-lines.md
+          runbook: docs/how-to/runbooks/collector-lost-lines.md
 
       - alert: DistributedLoggerAlertSenderDown
         # The rules in k8s/monitoring do not know the values of the release, so a sender is also expected if there recently was one.
@@ -511,7 +511,7 @@ groups:
           summary: The alert sender of {{ $labels.logger_cluster }} is down
           description: >-
             Nobody is notified about broken workloads. Alerts that are firing resolve after an hour, even if their problems continue.
-          runbook_url: <runbooks>/alert-sender.md
+          runbook: docs/how-to/runbooks/alert-sender.md
 
       - alert: DistributedLoggerAlertSenderCannotSearch
         expr: |-
@@ -523,7 +523,7 @@ groups:
           summary: The alert sender of {{ $labels.logger_cluster }} cannot search the logs
           description: >-
             Nobody is notified about newly broken workloads. Alerts that are firing stay as they are.
-          runbook_url: <runbooks>/alert-sender.md
+          runbook: docs/how-to/runbooks/alert-sender.md
 
       - alert: DistributedLoggerAlertSenderCannotDeliver
         expr: |-
@@ -535,7 +535,7 @@ groups:
           summary: The alert sender of {{ $labels.logger_cluster }} cannot deliver to {{ $labels.alertmanager }}
           description: >-
             This Alertmanager receives no alerts about broken workloads. Those that it has resolve after an hour, even if their problems continue.
-          runbook_url: <runbooks>/alert-sender.md
+          runbook: docs/how-to/runbooks/alert-sender.md
 
       - alert: DistributedLoggerRemoteClusterSilent
         # Each collector sends a heartbeat every minute. The range keeps the alert firing while no logger leads.
@@ -550,7 +550,7 @@ groups:
           summary: No logs arrive from the cluster {{ $labels.remote_cluster }}
           description: >-
             Its lines wait on its nodes until the queues are full. Searches and alerts do not show what happens there.
-          runbook_url: <runbooks>/remote-cluster-silent.md
+          runbook: docs/how-to/runbooks/remote-cluster-silent.md
 
       - alert: DistributedLoggerRemoteNodeSilent
         # The range keeps the alert firing until a new leader has the list of nodes, which arrives every 15 s.
@@ -565,7 +565,7 @@ groups:
           summary: No logs arrive from the node {{ $labels.collected_node }} of the cluster {{ $labels.remote_cluster }}
           description: >-
             The node or its collector is down, or the collector cannot send. Searches and alerts do not show what its pods print.
-          runbook_url: <runbooks>/remote-cluster-silent.md
+          runbook: docs/how-to/runbooks/remote-cluster-silent.md
 
       - alert: DistributedLoggerScrapeMissing
         expr: |-
@@ -584,4 +584,4 @@ groups:
           description: >-
             One does not answer, or is not among the targets{{ with $labels.pod }} ({{ . }}){{ end }}. The other alerts do not cover
             it.
-          runbook_url: <runbooks>/scrape-missing.md
+          runbook: docs/how-to/runbooks/scrape-missing.md

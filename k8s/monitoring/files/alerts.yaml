@@ -5,7 +5,7 @@ groups:
       - alert: DistributedLoggerNoLeader
         annotations:
           description: For 30 seconds no logger of {{ $labels.logger_cluster }} in {{ $labels.namespace }} has led. Nothing can be appended.
-          runbook_url: docs/how-to/runbooks/no-leader.md
+          runbook: docs/how-to/runbooks/no-leader.md
           summary: No logger leads {{ $labels.logger_cluster }}
         expr: |-
           sum by (namespace, logger_cluster) (distributed_logger_is_leader{job="distributed-logger",logger_cluster="distributed-logger"}) == 0
@@ -17,7 +17,7 @@ groups:
       - alert: DistributedLoggerMoreThanOneLeader
         annotations:
           description: Only one of them can commit, since a majority follows one epoch. The others should have stepped down within a second.
-          runbook_url: docs/how-to/runbooks/more-than-one-leader.md
+          runbook: docs/how-to/runbooks/more-than-one-leader.md
           summary: "{{ $value }} loggers of {{ $labels.logger_cluster }} claim to lead"
         expr: |-
           count by (namespace, logger_cluster) (
@@ -31,7 +31,7 @@ groups:
       - alert: DistributedLoggerLeaderNotRouted
         annotations:
           description: "{{ $labels.pod }} leads, but the Service has not routed to it for 30 seconds, and no other member could take over. Collectors and other clients of the Service cannot append."
-          runbook_url: docs/how-to/runbooks/leader-not-routed.md
+          runbook: docs/how-to/runbooks/leader-not-routed.md
           summary: "The leader Service of {{ $labels.logger_cluster }} has no leader: {{ $labels.reason }}"
         expr: distributed_logger_leader_routed{job="distributed-logger",logger_cluster="distributed-logger"} == 0
         for: 30s
@@ -40,7 +40,7 @@ groups:
       - alert: DistributedLoggerLeaderNotLabelled
         annotations:
           description: "{{ $labels.pod }} has led for 30 seconds and cannot label its pod. Clients that use the Service cannot append."
-          runbook_url: docs/how-to/runbooks/label-mismatch.md
+          runbook: docs/how-to/runbooks/label-mismatch.md
           summary: The leader Service of {{ $labels.logger_cluster }} does not route to the leader
         expr: |-
           distributed_logger_label_wanted_leader{job="distributed-logger",logger_cluster="distributed-logger"} == 1
@@ -52,7 +52,7 @@ groups:
       - alert: DistributedLoggerLabelMismatch
         annotations:
           description: The leader Service routes by these labels. While they are wrong, it may route to a follower, which redirects clients.
-          runbook_url: docs/how-to/runbooks/label-mismatch.md
+          runbook: docs/how-to/runbooks/label-mismatch.md
           summary: "{{ $labels.pod }} cannot set the role labels"
         expr: distributed_logger_label_in_sync{job="distributed-logger",logger_cluster="distributed-logger"} == 0
         for: 30s
@@ -61,7 +61,7 @@ groups:
       - alert: DistributedLoggerLeadershipFlapping
         annotations:
           description: About {{ printf "%.0f" $value }} changes within 15 minutes. Each delays appends for a moment.
-          runbook_url: docs/how-to/runbooks/leadership-flapping.md
+          runbook: docs/how-to/runbooks/leadership-flapping.md
           summary: The leader of {{ $labels.logger_cluster }} changes too often
         expr: |-
           max by (namespace, logger_cluster) (
@@ -74,7 +74,7 @@ groups:
       - alert: DistributedLoggerQuorumAtRisk
         annotations:
           description: Only {{ $value }} members take part, at most a bare majority. Without a majority, nothing can be appended.
-          runbook_url: docs/how-to/runbooks/quorum-at-risk.md
+          runbook: docs/how-to/runbooks/quorum-at-risk.md
           summary: "{{ $labels.logger_cluster }} cannot lose another member"
         expr: |-
           (
@@ -92,7 +92,7 @@ groups:
       - alert: DistributedLoggerMajorityOnOneNode
         annotations:
           description: Without that node, the {{ $labels.majority_of }} pods have no majority. Once another node is schedulable, delete the pod {{ $labels.pod_to_delete }}.
-          runbook_url: docs/how-to/runbooks/majority-on-one-node.md
+          runbook: docs/how-to/runbooks/majority-on-one-node.md
           summary: "{{ $labels.logger_cluster }} cannot lose the node {{ $labels.critical_node }}"
         expr: |-
           max by (namespace, logger_cluster, critical_node, majority_of, pod_to_delete) (
@@ -104,7 +104,7 @@ groups:
       - alert: DistributedLoggerFollowerLagging
         annotations:
           description: According to {{ $labels.pod }}, the follower is far behind, or its log has not been compared with the leader's. It does not help to commit new records.
-          runbook_url: docs/how-to/runbooks/follower-lagging.md
+          runbook: docs/how-to/runbooks/follower-lagging.md
           summary: "{{ $labels.follower }} does not keep up with its leader"
         expr: |-
           distributed_logger_follower_lag_records{job="distributed-logger",logger_cluster="distributed-logger"} > 10000
@@ -116,7 +116,7 @@ groups:
       - alert: DistributedLoggerGroupLagging
         annotations:
           description: It has been far behind for 15 minutes, and has {{ $value }} records still to read.
-          runbook_url: docs/how-to/runbooks/group-lagging.md
+          runbook: docs/how-to/runbooks/group-lagging.md
           summary: The consumer group {{ $labels.group }} is behind in {{ $labels.topic }}
         expr: max by (namespace, logger_cluster, group, topic) (distributed_logger_group_lag_records{job="distributed-logger",logger_cluster="distributed-logger"}) > 10000
         for: 15m
@@ -125,7 +125,7 @@ groups:
       - alert: DistributedLoggerCommitStalled
         annotations:
           description: The leader has records that no majority acknowledges, or stepped down because of that in the last 5 minutes.
-          runbook_url: docs/how-to/runbooks/commit-stalled.md
+          runbook: docs/how-to/runbooks/commit-stalled.md
           summary: Records of {{ $labels.logger_cluster }} are not being committed
         expr: |-
           max by (namespace, logger_cluster) (distributed_logger_log_commit_stalled_seconds{job="distributed-logger",logger_cluster="distributed-logger"}) > 2
@@ -140,7 +140,7 @@ groups:
       - alert: DistributedLoggerSlowFsync
         annotations:
           description: One in a hundred fsyncs takes {{ $value | humanizeDuration }} or longer. Each acknowledgement waits for the fsyncs of a majority.
-          runbook_url: docs/how-to/runbooks/slow-fsync.md
+          runbook: docs/how-to/runbooks/slow-fsync.md
           summary: The disk of {{ $labels.pod }} is slow
         expr: |-
           histogram_quantile(0.99, sum by (namespace, logger_cluster, pod, le) (
@@ -154,7 +154,7 @@ groups:
       - alert: DistributedLoggerConsulUnreachable
         annotations:
           description: Appends continue under the present leader, but without Consul no other logger can take over.
-          runbook_url: docs/how-to/runbooks/consul-unreachable.md
+          runbook: docs/how-to/runbooks/consul-unreachable.md
           summary: "{{ $labels.pod }} cannot reach Consul"
         expr: distributed_logger_consul_reachable{job="distributed-logger",logger_cluster="distributed-logger"} == 0
         for: 1m
@@ -163,7 +163,7 @@ groups:
       - alert: DistributedLoggerConsulNoLeader
         annotations:
           description: Appends continue while the loggers' leader lives, but no other logger can take over.
-          runbook_url: docs/how-to/runbooks/consul-servers.md
+          runbook: docs/how-to/runbooks/consul-servers.md
           summary: The Consul servers of {{ $labels.logger_cluster }} have no leader
         expr: sum by (namespace, logger_cluster) (consul_server_isLeader{job="distributed-logger-consul",logger_cluster="distributed-logger"}) == 0
         for: 1m
@@ -172,7 +172,7 @@ groups:
       - alert: DistributedLoggerConsulQuorumAtRisk
         annotations:
           description: Without a majority of the Consul servers no logger can take over.
-          runbook_url: docs/how-to/runbooks/consul-servers.md
+          runbook: docs/how-to/runbooks/consul-servers.md
           summary: A Consul server of {{ $labels.logger_cluster }} is missing, and another loss would stop Consul
         expr: |-
           max by (namespace, logger_cluster) (consul_autopilot_failure_tolerance{job="distributed-logger-consul",logger_cluster="distributed-logger"}) == 0
@@ -184,7 +184,7 @@ groups:
       - alert: DistributedLoggerClockWrong
         annotations:
           description: It differs from the time that a majority of the loggers agrees on. One wrong clock does not affect the log. If a majority is ahead, log time follows, and retention by age deletes too early.
-          runbook_url: docs/how-to/runbooks/clock-wrong.md
+          runbook: docs/how-to/runbooks/clock-wrong.md
           summary: The clock of the node of {{ $labels.pod }} is wrong by {{ $value | humanizeDuration }}
         expr: abs(distributed_logger_clock_offset_seconds{job="distributed-logger",logger_cluster="distributed-logger"}) > 10
         for: 2m
@@ -193,7 +193,7 @@ groups:
       - alert: DistributedLoggerLogTimeAhead
         annotations:
           description: Timestamps never go back. Until the clocks have caught up, new records get the last timestamp, and retention by age deletes late.
-          runbook_url: docs/how-to/runbooks/clock-wrong.md
+          runbook: docs/how-to/runbooks/clock-wrong.md
           summary: The timestamps in the log of {{ $labels.logger_cluster }} are {{ $value | humanizeDuration }} ahead
         expr: max by (namespace, logger_cluster) (distributed_logger_log_time_ahead_seconds{job="distributed-logger",logger_cluster="distributed-logger"}) > 60
         for: 5m
@@ -202,7 +202,7 @@ groups:
       - alert: DistributedLoggerRegisterUnreadable
         annotations:
           description: The value of its key is invalid. Appends continue under the present leader, but no other logger can take over.
-          runbook_url: docs/how-to/runbooks/register-unreadable.md
+          runbook: docs/how-to/runbooks/register-unreadable.md
           summary: "{{ $labels.pod }} cannot read the register in Consul"
         expr: distributed_logger_register_readable{job="distributed-logger",logger_cluster="distributed-logger"} == 0
         for: 1m
@@ -211,7 +211,7 @@ groups:
       - alert: DistributedLoggerCertificateExpiring
         annotations:
           description: It expires in {{ $value | humanizeDuration }} and should have been renewed by now. After that, connections are refused.
-          runbook_url: docs/how-to/runbooks/certificate-expiring.md
+          runbook: docs/how-to/runbooks/certificate-expiring.md
           summary: The {{ $labels.use }} certificate of {{ $labels.pod }} was not renewed in time
         expr: distributed_logger_tls_certificate_expiry_timestamp_seconds{job="distributed-logger",logger_cluster="distributed-logger"} - time() < 14 * 86400
         for: 15m
@@ -220,7 +220,7 @@ groups:
       - alert: DistributedLoggerCertificateAlmostExpired
         annotations:
           description: It has {{ $value | humanizeDuration }} left. After that, clients (use api) or the other loggers (use peer) refuse to connect.
-          runbook_url: docs/how-to/runbooks/certificate-expiring.md
+          runbook: docs/how-to/runbooks/certificate-expiring.md
           summary: The {{ $labels.use }} certificate of {{ $labels.pod }} is about to expire, or has expired
         expr: distributed_logger_tls_certificate_expiry_timestamp_seconds{job="distributed-logger",logger_cluster="distributed-logger"} - time() < 2 * 86400
         for: 15m
@@ -229,7 +229,7 @@ groups:
       - alert: DistributedLoggerDiskFilling
         annotations:
           description: Only {{ $value | humanizePercentage }} of it is free.
-          runbook_url: docs/how-to/runbooks/disk-filling.md
+          runbook: docs/how-to/runbooks/disk-filling.md
           summary: The volume of {{ $labels.pod }} is filling
         expr: distributed_logger_log_disk_free_bytes{job="distributed-logger",logger_cluster="distributed-logger"} / distributed_logger_log_disk_size_bytes{job="distributed-logger",logger_cluster="distributed-logger"} < 0.15
         for: 5m
@@ -238,7 +238,7 @@ groups:
       - alert: DistributedLoggerDiskFullSoon
         annotations:
           description: At the rate of the last hour. Appends are then refused with 507 until there is space.
-          runbook_url: docs/how-to/runbooks/disk-filling.md
+          runbook: docs/how-to/runbooks/disk-filling.md
           summary: The volume of {{ $labels.pod }} will be full within 4 hours
         expr: |-
           predict_linear(distributed_logger_log_disk_free_bytes{job="distributed-logger",logger_cluster="distributed-logger"}[1h], 4 * 3600) < 0
@@ -252,7 +252,7 @@ groups:
       - alert: DistributedLoggerDiskFull
         annotations:
           description: The logger cannot store records. If it leads, or if a majority of the volumes is full, nothing can be appended.
-          runbook_url: docs/how-to/runbooks/disk-filling.md
+          runbook: docs/how-to/runbooks/disk-filling.md
           summary: The volume of {{ $labels.pod }} is full
         expr: distributed_logger_log_disk_full{job="distributed-logger",logger_cluster="distributed-logger"} == 1
         labels:
@@ -260,7 +260,7 @@ groups:
       - alert: DistributedLoggerKeptNearLimit
         annotations:
           description: They keep {{ $value | humanizePercentage }} of what the log has room for.
-          runbook_url: docs/how-to/runbooks/kept-limit.md
+          runbook: docs/how-to/runbooks/kept-limit.md
           summary: Topics with their own retention will soon be refused
         expr: distributed_logger_kept_bytes{job="distributed-logger",logger_cluster="distributed-logger"} / distributed_logger_kept_limit_bytes{job="distributed-logger",logger_cluster="distributed-logger"} > 0.85
         for: 5m
@@ -269,7 +269,7 @@ groups:
       - alert: DistributedLoggerKeptOverLimit
         annotations:
           description: They keep more than half of the log's retention by size. Nothing that they keep is deleted.
-          runbook_url: docs/how-to/runbooks/kept-limit.md
+          runbook: docs/how-to/runbooks/kept-limit.md
           summary: Appends to topics with their own retention are refused
         expr: distributed_logger_kept_bytes{job="distributed-logger",logger_cluster="distributed-logger"} > distributed_logger_kept_limit_bytes{job="distributed-logger",logger_cluster="distributed-logger"}
         labels:
@@ -277,7 +277,7 @@ groups:
       - alert: DistributedLoggerTooManyTopics
         annotations:
           description: Their lines are stored in the parent topic, which their teams cannot read.
-          runbook_url: docs/how-to/runbooks/too-many-topics.md
+          runbook: docs/how-to/runbooks/too-many-topics.md
           summary: New namespaces get no topic
         expr: max by (namespace, logger_cluster) (distributed_logger_topics_exhausted{job="distributed-logger",logger_cluster="distributed-logger"}) == 1
         for: 5m
@@ -286,7 +286,7 @@ groups:
       - alert: DistributedLoggerTopicFlooded
         annotations:
           description: It gets {{ $value | humanize }} records a second, far more than usual. Once the budget is full, its own history gets shorter.
-          runbook_url: docs/how-to/runbooks/flood.md
+          runbook: docs/how-to/runbooks/flood.md
           summary: The topic {{ $labels.topic }} is flooded
         expr: |-
           max by (namespace, logger_cluster, topic) (avg_over_time(distributed_logger_topic_records_per_second{job="distributed-logger",logger_cluster="distributed-logger"}[90s])) > 500
@@ -301,7 +301,7 @@ groups:
       - alert: DistributedLoggerBucketUnusable
         annotations:
           description: Old records cannot be read, and the volumes keep everything that is not saved.
-          runbook_url: docs/how-to/runbooks/bucket-unusable.md
+          runbook: docs/how-to/runbooks/bucket-unusable.md
           summary: The bucket of {{ $labels.pod }} cannot be used
         expr: distributed_logger_bucket_usable{job="distributed-logger",logger_cluster="distributed-logger"} == 0
         for: 2m
@@ -310,7 +310,7 @@ groups:
       - alert: DistributedLoggerBackupOld
         annotations:
           description: Records of the last {{ $value | humanizeDuration }} are not in the bucket.
-          runbook_url: docs/how-to/runbooks/bucket-unusable.md
+          runbook: docs/how-to/runbooks/bucket-unusable.md
           summary: The backup of {{ $labels.logger_cluster }} is old
         expr: |-
           distributed_logger_bucket_backup_age_seconds{job="distributed-logger",logger_cluster="distributed-logger"} > 2 * distributed_logger_bucket_backup_interval_seconds{job="distributed-logger",logger_cluster="distributed-logger"}
@@ -322,7 +322,7 @@ groups:
       - alert: DistributedLoggerBucketDamaged
         annotations:
           description: Its records cannot be read. dlog health names it.
-          runbook_url: docs/how-to/runbooks/bucket-damaged.md
+          runbook: docs/how-to/runbooks/bucket-damaged.md
           summary: An object in the bucket of {{ $labels.pod }} is missing or damaged
         expr: distributed_logger_bucket_damaged{job="distributed-logger",logger_cluster="distributed-logger"} == 1
         labels:
@@ -330,7 +330,7 @@ groups:
       - alert: DistributedLoggerLogDamaged
         annotations:
           description: Its disk does not return what was stored, and it could not repair that from another logger.
-          runbook_url: docs/how-to/runbooks/log-damaged.md
+          runbook: docs/how-to/runbooks/log-damaged.md
           summary: The log of {{ $labels.pod }} is damaged
         expr: |-
           distributed_logger_log_damaged{job="distributed-logger",logger_cluster="distributed-logger"} == 1
@@ -342,7 +342,7 @@ groups:
       - alert: DistributedLoggerAppendErrors
         annotations:
           description: The loggers cause these errors, not the clients. Clients that retry with a producer id and sequence lose and duplicate nothing.
-          runbook_url: docs/how-to/runbooks/append-errors.md
+          runbook: docs/how-to/runbooks/append-errors.md
           summary: "{{ $value | humanizePercentage }} of the appends to {{ $labels.logger_cluster }} fail"
         expr: |-
           sum by (namespace, logger_cluster) (
@@ -363,7 +363,7 @@ groups:
       - alert: DistributedLoggerCollectorBehind
         annotations:
           description: The newest lines of its node are not stored yet. They are lost if the kubelet deletes their files first.
-          runbook_url: docs/how-to/runbooks/collector-behind.md
+          runbook: docs/how-to/runbooks/collector-behind.md
           summary: The collector {{ $labels.pod }} is behind
         expr: |-
           count by (namespace, logger_cluster, pod) (
@@ -381,7 +381,7 @@ groups:
       - alert: DistributedLoggerCollectorLostLines
         annotations:
           description: Some log lines or Kubernetes Events will never be stored. The runbook explains each reason, and where to find the notices.
-          runbook_url: docs/how-to/runbooks/collector-lost-lines.md
+          runbook: docs/how-to/runbooks/collector-lost-lines.md
           summary: "The collector {{ $labels.pod }} has lost log lines: {{ $labels.reason }}"
         expr: |-
           count by (namespace, logger_cluster, pod, reason) (
@@ -402,7 +402,7 @@ groups:
       - alert: DistributedLoggerAlertSenderDown
         annotations:
           description: Nobody is notified about broken workloads. Alerts that are firing resolve after an hour, even if their problems continue.
-          runbook_url: docs/how-to/runbooks/alert-sender.md
+          runbook: docs/how-to/runbooks/alert-sender.md
           summary: The alert sender of {{ $labels.logger_cluster }} is down
         expr: |-
           up{job="distributed-logger-alerts",logger_cluster="distributed-logger"} == 0
@@ -418,7 +418,7 @@ groups:
       - alert: DistributedLoggerAlertSenderCannotSearch
         annotations:
           description: Nobody is notified about newly broken workloads. Alerts that are firing stay as they are.
-          runbook_url: docs/how-to/runbooks/alert-sender.md
+          runbook: docs/how-to/runbooks/alert-sender.md
           summary: The alert sender of {{ $labels.logger_cluster }} cannot search the logs
         expr: distributed_logger_alerts_searching{job="distributed-logger-alerts",logger_cluster="distributed-logger"} == 0
         for: 5m
@@ -427,7 +427,7 @@ groups:
       - alert: DistributedLoggerAlertSenderCannotDeliver
         annotations:
           description: This Alertmanager receives no alerts about broken workloads. Those that it has resolve after an hour, even if their problems continue.
-          runbook_url: docs/how-to/runbooks/alert-sender.md
+          runbook: docs/how-to/runbooks/alert-sender.md
           summary: The alert sender of {{ $labels.logger_cluster }} cannot deliver to {{ $labels.alertmanager }}
         expr: distributed_logger_alerts_delivering{job="distributed-logger-alerts",logger_cluster="distributed-logger"} == 0
         for: 5m
@@ -436,7 +436,7 @@ groups:
       - alert: DistributedLoggerRemoteClusterSilent
         annotations:
           description: Its lines wait on its nodes until the queues are full. Searches and alerts do not show what happens there.
-          runbook_url: docs/how-to/runbooks/remote-cluster-silent.md
+          runbook: docs/how-to/runbooks/remote-cluster-silent.md
           summary: No logs arrive from the cluster {{ $labels.remote_cluster }}
         expr: |-
           time() - max by (namespace, logger_cluster, remote_cluster) (
@@ -448,7 +448,7 @@ groups:
       - alert: DistributedLoggerRemoteNodeSilent
         annotations:
           description: The node or its collector is down, or the collector cannot send. Searches and alerts do not show what its pods print.
-          runbook_url: docs/how-to/runbooks/remote-cluster-silent.md
+          runbook: docs/how-to/runbooks/remote-cluster-silent.md
           summary: No logs arrive from the node {{ $labels.collected_node }} of the cluster {{ $labels.remote_cluster }}
         expr: |-
           time() - max by (namespace, logger_cluster, remote_cluster, collected_node) (
@@ -460,7 +460,7 @@ groups:
       - alert: DistributedLoggerScrapeMissing
         annotations:
           description: One does not answer, or is not among the targets{{ with $labels.pod }} ({{ . }}){{ end }}. The other alerts do not cover it.
-          runbook_url: docs/how-to/runbooks/scrape-missing.md
+          runbook: docs/how-to/runbooks/scrape-missing.md
           summary: Prometheus does not reach every logger and Consul server of {{ $labels.logger_cluster }}
         expr: |-
           up{job="distributed-logger",logger_cluster="distributed-logger"} == 0

@@ -36,6 +36,7 @@ test('bad arguments and uncommitted changes are refused before anything is built
   for (const [words, message] of [
     ['registry.example', /usage/],
     ['ghcr.io/Owner out', /lower-case/],
+    ['registry.example out --runbooks docs/how-to/runbooks', /--runbooks must be a URL/],
     ['registry.example out --tag v0.0.1', /the tag is v0.0.1/],
     ['registry.example charts', /charts is not empty/],
     ['registry.example out', /commit your changes/],
@@ -67,6 +68,15 @@ test('the published chart differs in its default image and in the command that f
     /^```sh\nhelm pull oci:\S+\/team\/charts\/distributed-logger .*\n```\n\n## Guides$/m,
   );
   assert.throws(() => pointChartAt(chart.path, 'other.example'), /values.yaml has no line/);
+});
+
+test('the published chart links to the runbooks at the given URL', () => {
+  using chart = temporary();
+  for (const name of ['values.yaml', 'Chart.yaml', 'README.md'])
+    writeFileSync(join(chart.path, name), read(CHART, name));
+  const runbooks = 'https://git.example/team/logger/blob/v1.0.0/docs/how-to/runbooks';
+  pointChartAt(chart.path, 'registry.example', runbooks);
+  assert.equal(parse(read(chart.path, 'values.yaml')).monitoring.rules.runbooks, runbooks);
 });
 
 test('the bill of materials has the bundled packages, and the installed ones with all that they need', () => {

@@ -7,11 +7,15 @@
 {{- $rules = $rules | replace "<sender>" (include "distributed-logger.senderMetricsSelector" $) }}
 {{- $rules = $rules | replace "<senderReplicas>" (empty $.Values.alerts.alertmanagers | ternary "0" "1") }}
 {{- $rules = $rules | replace "<statefulset>" (include "distributed-logger.statefulSetSelector" $) }}
-{{- $rules = $rules | replace "<runbooks>" (.runbooks | trimSuffix "/") }}
 {{- range $name, $value := .thresholds }}
 {{- $rules = $rules | replace (printf "<%s>" $name) (toString $value) }}
 {{- end }}
 {{- $spec := fromYaml $rules }}
+{{- with $url := .runbooks }}
+{{- range $spec.groups }}{{ range .rules }}
+{{- $_ := set .annotations "runbook_url" (printf "%s/%s" (trimSuffix "/" $url) (base .annotations.runbook)) }}
+{{- end }}{{ end }}
+{{- end }}
 {{- if not $.Values.logger.enabled }}
 {{- /* A remote cluster has only collectors. */}}
 {{- $own := list }}
