@@ -115,11 +115,11 @@ logger:
     ipFamilyPolicy: ""
 
 secrets:
-  # Run a Job that generates the Secrets for api.tokens, peers.tls, consul and the collector, unless you specify your own. The API, replication and the bundled Consul then require credentials. This does not enable api.tls. false: every pod can use whatever you do not protect with your own Secrets. To change it in a running release, follow docs/how-to/secure.md.
+  # Run a Job that generates the Secrets for api.tokens, peers.tls, consul and the collector, unless you specify your own. The API, replication and the bundled Consul then require credentials. This does not enable api.tls. false: the API, replication and Consul are open to every pod, unless you protect them with your own Secrets. To change it in a running release, follow docs/how-to/secure.md.
   generate: true
 
 api:
-  # Let every client read, append and delete records without a token, including all collected pod logs. Replication and Consul stay closed.
+  # Let every client read, append and delete records without a token, including all collected pod logs. Replication and Consul still require credentials.
   open: false
   # Accept Kubernetes tokens, and authorize them with Kubernetes RBAC. For example, the permission `get pods/log` in a namespace grants read access to the topic pods.NAMESPACE. It needs ClusterRoles, and an API that requires tokens. auto: on with collector.enabled, unless the API is open.
   kubernetesAccess: auto
@@ -169,7 +169,7 @@ bucket:
   retentionMs: 0
   # When a cluster starts with empty volumes, restore the newest backup with the same cluster name from bucket.url. The cluster starts with an empty log only if there is no such backup.
   autoRestore: true
-  # URL of a specific backup to restore when a cluster starts with empty volumes. It takes precedence over bucket.autoRestore, and also provides the default for bucket.url. A cluster that already has a log ignores it, and no cluster restores a backup that one of its logs already continues.
+  # URL of a specific backup to restore when a cluster starts with empty volumes. It takes precedence over bucket.autoRestore, and also provides the default for bucket.url. A cluster that already has a log ignores it. A backup is not restored if a log with the same cluster name and bucket URL already continues from it.
   restoreFrom: ""
 
 export:
@@ -334,7 +334,7 @@ collector:
   hostPath: /var/lib/distributed-logger
   # Host directory in which the kubelet keeps the log files of pods. Change it if you have set podLogsDir in the kubelet's configuration.
   podLogsDir: /var/log/pods
-  # Host directory that contains the actual log files when the container runtime is Docker, as on minikube and Docker Desktop. auto: /var/lib/docker/containers, unless hostPath is empty. Empty: use this if no node runs Docker.
+  # Host directory that contains the actual log files when the container runtime is Docker, as on minikube and Docker Desktop. auto: /var/lib/docker/containers, unless hostPath is empty. Empty: no directory is mounted; use this if no node runs Docker.
   dockerPath: auto
   tokenSecret:
     # Name of a Secret in the collector's namespace that contains a token with the produce role. Empty: a generated token, or with secrets.generate=false, api.tokens.clientSecret.
@@ -387,7 +387,7 @@ alerts:
   alertmanagers: []
   # Alert only on workloads in these namespaces. Empty: all namespaces.
   namespaces: []
-  # Send no alerts about these namespaces, such as `ci-*`, or workloads, such as shop/load-test. An asterisk stands for any text.
+  # Send no alerts about these namespaces, such as `ci-*`, or workloads, such as shop/load-test. An asterisk matches any characters.
   exclude: []
   # Alert only on these kinds of problems: crash, kubernetes, requests, errors, silence. Empty: all kinds.
   kinds: []

@@ -134,7 +134,7 @@ describe('the built-in collector in the chart', () => {
   for (const [base, collector, message] of [
     [pods, { excludeLines: ['(?<=a)b'] }, /error parsing regexp/],
     [pods, { excludeLines: ['healthz|'] }, /would drop every line/],
-    [pods, { mask: { expressions: ['a*'] } }, /matches the empty text/],
+    [pods, { mask: { expressions: ['a*'] } }, /matches the empty string/],
     [pods, { queueBytes: '1Mi' }, /collector\.queueBytes is 1Mi/],
     [pods, { proxy: 'http://proxy.test' }, /collector\.proxy needs collector\.endpoint/],
     [remote, { proxy: 'http://user:secret@proxy.test' }, /proxy/],

@@ -30,26 +30,26 @@ describe('the notes of the chart', () => {
     assert.doesNotMatch(await notes('--set', 'logger.retentionMs=1d'), /Nothing is deleted/);
   });
 
-  it('say what is open, and to whom', async () => {
+  it('say who can access the records', async () => {
     const open = await notes(...set('secrets.generate=false,collector.enabled=true,kafka.enabled=true'));
-    for (const door of ["The API and Kafka's port", 'The port of replication', 'Consul'])
+    for (const door of ['The API and the Kafka port', 'The replication port', 'Consul'])
       assert.ok(open.includes(`- ${door}: every pod can`), door);
-    assert.match(open, /prints all records:/);
+    assert.match(open, /prints all records\. Anyone who can read pod logs in the namespace "logs"/);
     const pods = ['--values', `${chartDirectory}/values-pods.yaml`];
     assert.doesNotMatch(await notes(...pods), /every pod|prints all/);
     assert.match(
       await notes(...pods, ...set('collector.namespaceTopics.shop=sales')),
-      /prints the records of the default topic:/,
+      /prints the records of the default topic\./,
     );
     const api = await notes(...set('api.open=true'));
     assert.match(api, /^- The API: every pod can read, append and delete/m);
-    assert.doesNotMatch(api, /- Consul|- The port of replication|TOKEN/);
+    assert.doesNotMatch(api, /- Consul|- The replication port|TOKEN/);
   });
 
   it("lead to the pods' errors, and ask for no retention of their lines", async () => {
     const text = await notes('--values', `${chartDirectory}/values-pods.yaml`);
     assert.match(text, /dlog search --kube --release logs\/demo 'level:>=error'$/m);
-    assert.match(text, /^The oldest lines of pods are deleted/m);
+    assert.match(text, /^The oldest pod logs are deleted/m);
     assert.doesNotMatch(text, /logger\.retentionBytes/, 'it would cut the budget of pod logs');
   });
 
@@ -71,7 +71,7 @@ describe('the notes of the chart', () => {
 
   it('say that one logger is no replication, and how to grow', async () => {
     const text = await notes('--values', `${chartDirectory}/values-one-node.yaml`);
-    assert.match(text, /^WARNING: one logger has one disk, and that is no replication/m);
+    assert.match(text, /^WARNING: a single logger has no replication/m);
     assert.match(text, /--set logger\.replicas=3,consul\.replicas=3 --wait\n.*-min-quorum=3\n/);
     assert.match(await notes(...set('logger.replicas=1')), /--set logger\.replicas=3\n/);
     assert.doesNotMatch(await notes(), /no replication/);
@@ -121,7 +121,7 @@ describe('the notes of the chart', () => {
       notes(...set(`logger.topics={${Array.from({ length: count }, (_, index) => `t${index}`)}}`));
     assert.match(await withTopics(2), /read demo-distributed-logger, t0, t1\./);
     assert.doesNotMatch(await withTopics(999), /WARNING/);
-    assert.match(await withTopics(1002), /^WARNING: .* no room for the 3 declared topics after t998\./m);
+    assert.match(await withTopics(1002), /^WARNING: .* omits the 3 declared topics after t998\./m);
   });
 
   it('give Kafka’s clients their settings, if they need a token', async () => {
@@ -147,7 +147,7 @@ describe('the notes of the chart', () => {
       /curl --header 'Content-Type: text\/plain' --data 'hello' http:\/\/localhost:8080\/api\/v1\/log$/m,
     );
     assert.match(text, /port-forward service\/demo-distributed-logger-leader 8080:8080$/m);
-    assert.match(text, /api\/v1\/search\?q=hello'\n\nThe page .* at http:\/\/localhost:8080\/\.$/m);
+    assert.match(text, /api\/v1\/search\?q=hello'\n\nThe web UI .* at http:\/\/localhost:8080\/\.$/m);
     assert.doesNotMatch(text, /TOKEN|ca\.crt|distributed-logger\/client|consul kv/);
   });
 

@@ -135,7 +135,7 @@ test('lines and Events are masked', async () => {
 test('values that cannot work are refused', async () => {
   const masking = (expression) => rendered({ collector: { mask: { expressions: [expression] } } });
   await assert.rejects(masking('(?<=a)b'), /error parsing regexp/);
-  await assert.rejects(masking('a*'), /matches the empty text/);
+  await assert.rejects(masking('a*'), /matches the empty string/);
   await assert.rejects(
     rendered({ ...OPEN, api: { kubernetesAccess: true } }),
     /needs an API that requires tokens/,

@@ -108,7 +108,7 @@ describe('an upgrade of a running release', () => {
   for (const [value, complaint, installed = {}] of [
     [
       'fullnameOverride=audit',
-      /are the StatefulSet demo-distributed-logger; under the name audit they would begin an empty log/,
+      /StatefulSet from demo-distributed-logger to audit, and the loggers would start with an empty log/,
     ],
     ['logger.cluster=audit', /Set logger\.cluster=demo-distributed-logger/],
     [
@@ -179,7 +179,7 @@ describe('an upgrade of a running release', () => {
     ];
   }
   const RESTART = 'logger.logLevel=debug';
-  const NO_MAJORITY = /would restart .* first, and so leave no majority/;
+  const NO_MAJORITY = /would restart .* first, which would leave no majority/;
 
   for (const states of ['-++', '+ +', '-+++-'])
     it(`refuses to restart a logger that the majority needs: "${states}"`, async () => {

@@ -286,7 +286,7 @@ describe('contradicting security settings', () => {
     [
       'the chart’s own TLS for another Consul',
       { consul: { enabled: false, externalUrls: ['https://consul:8501'], tls: { secretName: 'x' } } },
-      /for the chart's own Consul/,
+      /for the bundled Consul\. For an external/,
     ],
     [
       'an address without TLS where there is TLS',

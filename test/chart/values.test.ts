@@ -111,7 +111,7 @@ const contradictory: Contradiction[] = [
   [
     'a memory limit with which a logger cannot start',
     { values: { logger: { resources: { requests: { memory: '32Mi' }, limits: { memory: '32Mi' } } } } },
-    /logger\.resources\.limits\.memory is 32Mi\. With less than/,
+    /logger\.resources\.limits\.memory is 32Mi, but the container needs at least/,
   ],
   [
     'a time with a unit beyond its range',
@@ -123,7 +123,11 @@ const contradictory: Contradiction[] = [
     { values: { logger: { retentionMs: '0.5ms' } } },
     /is 0\.5ms: expected/,
   ],
-  ['a topic that the logger rejects', { values: { logger: { topics: ['a', '..'] } } }, /no name for a topic/],
+  [
+    'a topic that the logger rejects',
+    { values: { logger: { topics: ['a', '..'] } } },
+    /not a valid topic name/,
+  ],
   [
     'redirects to all addresses',
     { values: { logger: { apiUrl: 'http://0.0.0.0:8080' } } },
@@ -137,7 +141,7 @@ const contradictory: Contradiction[] = [
     ],
   ),
   ['a release whose name begins with a digit', { release: '9lives' }, /fullnameOverride must be set/],
-  ['such a full name', { values: { fullnameOverride: '1st' } }, /begins with a letter/],
+  ['such a full name', { values: { fullnameOverride: '1st' } }, /must begin with a letter/],
   ['to be turned off by itself', { values: { enabled: false } }, /only if this chart is a dependency/],
   [
     'the CA of an external Consul for its own',

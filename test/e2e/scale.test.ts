@@ -64,7 +64,7 @@ describe('the number of loggers, by Helm and by kubectl scale', () => {
 
   test('changes that are impossible in place are refused before anything is applied', async () => {
     const before = await stack.namespace.kubectl(['get', 'configmap', NAME, '--output=yaml']);
-    await assert.rejects(stack.upgrade(['--set', 'fullnameOverride=audit']), /would begin an empty log/);
+    await assert.rejects(stack.upgrade(['--set', 'fullnameOverride=audit']), /would start with an empty log/);
     await assert.rejects(stack.upgrade(['--set', 'consul.replicas=1']), /consul\.replicas cannot go down/);
     await assert.rejects(stack.upgrade(['--set', 'logger.persistence.size=1Gi']), /cannot change in place/);
     assert.equal(await stack.namespace.kubectl(['get', 'configmap', NAME, '--output=yaml']), before);

@@ -215,7 +215,7 @@ export class Maintenance implements AsyncDisposable {
         `${component}.podAnnotations.rollout=${this.#rollouts}`,
       ]);
     } catch (error) {
-      assert.match(error.message, /and so leave no majority/);
+      assert.match(error.message, /which would leave no majority/);
       console.log('the chart refused the upgrade');
     }
   }

@@ -160,7 +160,7 @@ describe('monitoring', () => {
     // A scrape that takes over half a second fails, and the alert then counts one member too few.
     const alert = await eventually('the alert counts two members', async () => {
       const fired = await firing('QuorumAtRisk');
-      return /^Only 2 members take part/.test(fired.annotations.description ?? '') && fired;
+      return /^Only 2 members are active/.test(fired.annotations.description ?? '') && fired;
     });
     assert.equal(alert.labels.severity, 'critical');
     assert.deepEqual([alert.labels.namespace, alert.labels.logger_cluster], [NAMESPACE, loggers.cluster]);
@@ -178,7 +178,7 @@ describe('monitoring', () => {
     await Promise.all(others.map((logger) => logger.kill()));
     const alert = await firing('NoLeader');
     assert.equal(alert.labels.severity, 'critical');
-    assert.match(alert.annotations.summary ?? '', new RegExp(`No logger leads ${loggers.cluster}`));
+    assert.match(alert.annotations.summary ?? '', new RegExp(`${loggers.cluster} has no leader`));
     assertReadable(alert);
     for (const logger of others) logger.start();
     await loggers.inSync();

@@ -17,9 +17,9 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: No logger leads {{ $labels.logger_cluster }}
+          summary: "{{ $labels.logger_cluster }} has no leader"
           description: >-
-            For 30 seconds no logger of {{ $labels.logger_cluster }} in {{ $labels.namespace }} has led. Nothing can be appended.
+            {{ $labels.logger_cluster }} in the namespace {{ $labels.namespace }} has had no leader for 30 seconds. All appends fail.
           runbook: docs/how-to/runbooks/no-leader.md
 
       - alert: DistributedLoggerMoreThanOneLeader
@@ -35,9 +35,9 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "{{ $value }} loggers of {{ $labels.logger_cluster }} claim to lead"
+          summary: "{{ $value }} loggers of {{ $labels.logger_cluster }} claim to be the leader"
           description: >-
-            Only one of them can commit, since a majority follows one epoch. The others should have stepped down within a second.
+            No records are at risk, because only one of them can commit. The others should have stepped down within a second.
           runbook: docs/how-to/runbooks/more-than-one-leader.md
 
       - alert: DistributedLoggerLeaderNotRouted
@@ -49,7 +49,7 @@ groups:
         annotations:
           summary: "The leader Service of {{ $labels.logger_cluster }} has no leader: {{ $labels.reason }}"
           description: >-
-            {{ $labels.pod }} leads, but the Service has not routed to it for 30 seconds, and no other member could take over.
+            {{ $labels.pod }} is the leader, but the Service has not routed to it for 30 seconds, and no other member could take over.
             Collectors and other clients of the Service cannot append.
           runbook: docs/how-to/runbooks/leader-not-routed.md
 
@@ -64,7 +64,8 @@ groups:
         annotations:
           summary: The leader Service of {{ $labels.logger_cluster }} does not route to the leader
           description: >-
-            {{ $labels.pod }} has led for 30 seconds and cannot label its pod. Clients that use the Service cannot append.
+            {{ $labels.pod }} has been the leader for 30 seconds, but cannot label its pod.
+            Clients that use the Service cannot append.
           runbook: docs/how-to/runbooks/label-mismatch.md
 
       - alert: DistributedLoggerLabelMismatch
@@ -91,7 +92,7 @@ groups:
         annotations:
           summary: The leader of {{ $labels.logger_cluster }} changes too often
           description: >-
-            About {{ printf "%.0f" $value }} changes within 15 minutes. Each delays appends for a moment.
+            About {{ printf "%.0f" $value }} leader changes happened within 15 minutes. Each change briefly delays appends.
           runbook: docs/how-to/runbooks/leadership-flapping.md
 
       - alert: DistributedLoggerQuorumAtRisk
@@ -111,7 +112,7 @@ groups:
         annotations:
           summary: "{{ $labels.logger_cluster }} cannot lose another member"
           description: >-
-            Only {{ $value }} members take part, at most a bare majority. Without a majority, nothing can be appended.
+            Only {{ $value }} members are active, so there is no spare member. Without a majority, all appends fail.
           runbook: docs/how-to/runbooks/quorum-at-risk.md
 
       - alert: DistributedLoggerMajorityOnOneNode
@@ -125,8 +126,8 @@ groups:
         annotations:
           summary: "{{ $labels.logger_cluster }} cannot lose the node {{ $labels.critical_node }}"
           description: >-
-            Without that node, the {{ $labels.majority_of }} pods have no majority. Once another node is schedulable, delete the pod
-            {{ $labels.pod_to_delete }}.
+            If that node fails, the {{ $labels.majority_of }} pods lose their majority. Once another node is schedulable, delete the
+            pod {{ $labels.pod_to_delete }}.
           runbook: docs/how-to/runbooks/majority-on-one-node.md
 
       - alert: DistributedLoggerFollowerLagging
@@ -138,7 +139,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.follower }} does not keep up with its leader"
+          summary: "{{ $labels.follower }} is lagging behind the leader"
           description: >-
             According to {{ $labels.pod }}, the follower is far behind, or its log has not been compared with the leader's. It does not
             help to commit new records.
@@ -153,7 +154,7 @@ groups:
         annotations:
           summary: The consumer group {{ $labels.group }} is behind in {{ $labels.topic }}
           description: >-
-            It has been far behind for 15 minutes, and has {{ $value }} records still to read.
+            The group has been far behind for 15 minutes, and has {{ $value }} unread records.
           runbook: docs/how-to/runbooks/group-lagging.md
 
       - alert: DistributedLoggerCommitStalled
@@ -170,7 +171,7 @@ groups:
         annotations:
           summary: Records of {{ $labels.logger_cluster }} are not being committed
           description: >-
-            The leader has records that no majority acknowledges, or stepped down because of that in the last 5 minutes.
+            The leader cannot replicate its records to a majority, or it stepped down for that reason in the last 5 minutes.
           runbook: docs/how-to/runbooks/commit-stalled.md
 
       - alert: DistributedLoggerSlowFsync
@@ -199,7 +200,7 @@ groups:
         annotations:
           summary: "{{ $labels.pod }} cannot reach Consul"
           description: >-
-            Appends continue under the present leader, but without Consul no other logger can take over.
+            Appends continue under the current leader, but without Consul no other logger can take over.
           runbook: docs/how-to/runbooks/consul-unreachable.md
 
       - alert: DistributedLoggerConsulNoLeader
@@ -211,7 +212,7 @@ groups:
         annotations:
           summary: The Consul servers of {{ $labels.logger_cluster }} have no leader
           description: >-
-            Appends continue while the loggers' leader lives, but no other logger can take over.
+            Appends continue under the current leader of the loggers, but no other logger can take over.
           runbook: docs/how-to/runbooks/consul-servers.md
 
       - alert: DistributedLoggerConsulQuorumAtRisk
@@ -225,7 +226,7 @@ groups:
         annotations:
           summary: A Consul server of {{ $labels.logger_cluster }} is missing, and another loss would stop Consul
           description: >-
-            Without a majority of the Consul servers no logger can take over.
+            Without a majority of the Consul servers, no logger can take over if the leader fails.
           runbook: docs/how-to/runbooks/consul-servers.md
 
       - alert: DistributedLoggerClockWrong
@@ -235,10 +236,10 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: The clock of the node of {{ $labels.pod }} is wrong by {{ $value | humanizeDuration }}
+          summary: The clock on the node of {{ $labels.pod }} is off by {{ $value | humanizeDuration }}
           description: >-
             It differs from the time that a majority of the loggers agrees on. One wrong clock does not affect the log. If a
-            majority is ahead, log time follows, and retention by age deletes too early.
+            majority of the clocks is ahead, timestamps move ahead too, and retention by age deletes records too early.
           runbook: docs/how-to/runbooks/clock-wrong.md
 
       - alert: DistributedLoggerLogTimeAhead
@@ -250,7 +251,8 @@ groups:
         annotations:
           summary: The timestamps in the log of {{ $labels.logger_cluster }} are {{ $value | humanizeDuration }} ahead
           description: >-
-            Timestamps never go back. Until the clocks have caught up, new records get the last timestamp, and retention by age deletes late.
+            Timestamps never go backwards. Until the clocks catch up, new records get the same future timestamp, and retention by age
+            deletes records late.
           runbook: docs/how-to/runbooks/clock-wrong.md
 
       - alert: DistributedLoggerRegisterUnreadable
@@ -260,9 +262,9 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "{{ $labels.pod }} cannot read the register in Consul"
+          summary: "{{ $labels.pod }} cannot read the leader election key (the register) in Consul"
           description: >-
-            The value of its key is invalid. Appends continue under the present leader, but no other logger can take over.
+            The key has an invalid value. Appends continue under the current leader, but no other logger can take over.
           runbook: docs/how-to/runbooks/register-unreadable.md
 
       - alert: DistributedLoggerCertificateExpiring
@@ -286,7 +288,8 @@ groups:
         annotations:
           summary: The {{ $labels.use }} certificate of {{ $labels.pod }} is about to expire, or has expired
           description: >-
-            It has {{ $value | humanizeDuration }} left. After that, clients (use api) or the other loggers (use peer) refuse to connect.
+            It has {{ $value | humanizeDuration }} left. Clients reject an expired api certificate, and the other loggers reject an
+            expired peer certificate.
           runbook: docs/how-to/runbooks/certificate-expiring.md
 
       - alert: DistributedLoggerDiskFilling
@@ -296,7 +299,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: The volume of {{ $labels.pod }} is filling
+          summary: The volume of {{ $labels.pod }} is filling up
           description: Only {{ $value | humanizePercentage }} of it is free.
           runbook: docs/how-to/runbooks/disk-filling.md
 
@@ -313,7 +316,7 @@ groups:
           severity: warning
         annotations:
           summary: The volume of {{ $labels.pod }} will be full within <diskFullWithinHours> hours
-          description: At the rate of the last hour. Appends are then refused with 507 until there is space.
+          description: This estimate uses the growth in the last hour. A full volume can make appends fail with HTTP 507 until space is freed.
           runbook: docs/how-to/runbooks/disk-filling.md
 
       - alert: DistributedLoggerDiskFull
@@ -324,7 +327,7 @@ groups:
         annotations:
           summary: The volume of {{ $labels.pod }} is full
           description: >-
-            The logger cannot store records. If it leads, or if a majority of the volumes is full, nothing can be appended.
+            The logger cannot store records. If it is the leader, or if a majority of the volumes is full, all appends fail.
           runbook: docs/how-to/runbooks/disk-filling.md
 
       - alert: DistributedLoggerKeptNearLimit
@@ -334,8 +337,10 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: Topics with their own retention will soon be refused
-          description: They keep {{ $value | humanizePercentage }} of what the log has room for.
+          summary: Topics with their own retention are close to their shared size limit
+          description: >-
+            These topics use {{ $value | humanizePercentage }} of their limit, which is half of logger.retentionBytes. Above the limit,
+            appends to them are rejected.
           runbook: docs/how-to/runbooks/kept-limit.md
 
       - alert: DistributedLoggerKeptOverLimit
@@ -344,8 +349,8 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: Appends to topics with their own retention are refused
-          description: They keep more than half of the log's retention by size. Nothing that they keep is deleted.
+          summary: Appends to topics with their own retention are rejected
+          description: These topics use more than half of logger.retentionBytes. None of their records is deleted to make room.
           runbook: docs/how-to/runbooks/kept-limit.md
 
       - alert: DistributedLoggerTooManyTopics
@@ -355,8 +360,8 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: New namespaces get no topic
-          description: Their lines are stored in the parent topic, which their teams cannot read.
+          summary: The loggers cannot create topics for new namespaces
+          description: The logs of these namespaces go to a shared topic. Only users who can read all namespaces can find them there.
           runbook: docs/how-to/runbooks/too-many-topics.md
 
       - alert: DistributedLoggerTopicFlooded
@@ -373,7 +378,8 @@ groups:
         annotations:
           summary: The topic {{ $labels.topic }} is flooded
           description: >-
-            It gets {{ $value | humanize }} records a second, far more than usual. Once the budget is full, its own history gets shorter.
+            The topic receives {{ $value | humanize }} records a second, far more than usual. Once its shared size limit (the budget) is
+            reached, its oldest records are deleted sooner.
           runbook: docs/how-to/runbooks/flood.md
 
       - alert: DistributedLoggerBucketUnusable
@@ -384,7 +390,7 @@ groups:
           severity: warning
         annotations:
           summary: The bucket of {{ $labels.pod }} cannot be used
-          description: Old records cannot be read, and the volumes keep everything that is not saved.
+          description: Old records cannot be read. The volumes keep all records that are not in the bucket yet, and may fill up.
           runbook: docs/how-to/runbooks/bucket-unusable.md
 
       - alert: DistributedLoggerBackupOld
@@ -396,7 +402,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: The backup of {{ $labels.logger_cluster }} is old
+          summary: The backup of {{ $labels.logger_cluster }} is overdue
           description: Records of the last {{ $value | humanizeDuration }} are not in the bucket.
           runbook: docs/how-to/runbooks/bucket-unusable.md
 
@@ -407,7 +413,7 @@ groups:
           severity: critical
         annotations:
           summary: An object in the bucket of {{ $labels.pod }} is missing or damaged
-          description: Its records cannot be read. dlog health names it.
+          description: The records in that object cannot be read. Run dlog health to see its name.
           runbook: docs/how-to/runbooks/bucket-damaged.md
 
       - alert: DistributedLoggerLogDamaged
@@ -422,7 +428,8 @@ groups:
         annotations:
           summary: The log of {{ $labels.pod }} is damaged
           description: >-
-            Its disk does not return what was stored, and it could not repair that from another logger.
+            The logger found corrupt data on its volume. It could not repair the data from another logger, or it has moved its damaged
+            log aside.
           runbook: docs/how-to/runbooks/log-damaged.md
 
       - alert: DistributedLoggerAppendErrors
@@ -445,7 +452,8 @@ groups:
         annotations:
           summary: "{{ $value | humanizePercentage }} of the appends to {{ $labels.logger_cluster }} fail"
           description: >-
-            The loggers cause these errors, not the clients. Clients that retry with a producer id and sequence lose and duplicate nothing.
+            The loggers cause these errors, not the clients. Clients that retry with a producer id and sequence number neither lose nor
+            duplicate records.
           runbook: docs/how-to/runbooks/append-errors.md
 
       - alert: DistributedLoggerCollectorBehind
@@ -491,7 +499,7 @@ groups:
         annotations:
           summary: "The collector {{ $labels.pod }} has lost log lines: {{ $labels.reason }}"
           description: >-
-            Some log lines or Kubernetes Events will never be stored. The runbook explains each reason, and where to find the notices.
+            Some log lines or Kubernetes Events will never be stored. The runbook explains each reason, and where to find the loss notices.
           runbook: docs/how-to/runbooks/collector-lost-lines.md
 
       - alert: DistributedLoggerAlertSenderDown
@@ -534,7 +542,8 @@ groups:
         annotations:
           summary: The alert sender of {{ $labels.logger_cluster }} cannot deliver to {{ $labels.alertmanager }}
           description: >-
-            This Alertmanager receives no alerts about broken workloads. Those that it has resolve after an hour, even if their problems continue.
+            This Alertmanager receives no alerts about broken workloads. Its current alerts resolve after an hour, even if their
+            problems continue.
           runbook: docs/how-to/runbooks/alert-sender.md
 
       - alert: DistributedLoggerRemoteClusterSilent
@@ -549,7 +558,7 @@ groups:
         annotations:
           summary: No logs arrive from the cluster {{ $labels.remote_cluster }}
           description: >-
-            Its lines wait on its nodes until the queues are full. Searches and alerts do not show what happens there.
+            The collectors of that cluster queue its logs until their queues are full. Searches and alerts do not cover these logs.
           runbook: docs/how-to/runbooks/remote-cluster-silent.md
 
       - alert: DistributedLoggerRemoteNodeSilent
@@ -580,8 +589,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: Prometheus does not reach every logger and Consul server of {{ $labels.logger_cluster }}
+          summary: Prometheus cannot scrape every logger and Consul server of {{ $labels.logger_cluster }}
           description: >-
-            One does not answer, or is not among the targets{{ with $labels.pod }} ({{ . }}){{ end }}. The other alerts do not cover
-            it.
+            A pod{{ with $labels.pod }} ({{ . }}){{ end }} does not respond, or is missing from the scrape targets. The other alerts do
+            not cover it.
           runbook: docs/how-to/runbooks/scrape-missing.md

@@ -24,7 +24,7 @@ changes that template. As in _running.tpl, `lookup` finds nothing in `helm templ
 {{- if not (include "distributed-logger.isReady" $pod) -}}
 {{- $down = append $down $podName -}}
 {{- else if and $down $isOutdated -}}
-{{- fail (printf "not ready: %s. This upgrade would restart %s first, and so leave no majority. Wait, or mend that pod. If the upgrade is what mends it, add --set rollout.strategy=OnDelete, delete the pod, and when it is ready upgrade again with RollingUpdate. To accept the outage, add --set rollout.allowDowntime=true. See docs/how-to/upgrade.md" (join ", " $down) $podName) -}}
+{{- fail (printf "these pods are not ready: %s. This upgrade would restart %s first, which would leave no majority. Wait until the pods are ready, or fix them. If this upgrade is the fix, add --set rollout.strategy=OnDelete, delete the unready pods, and upgrade again with RollingUpdate once they are ready. To accept the outage, add --set rollout.allowDowntime=true. See docs/how-to/upgrade.md" (join ", " $down) $podName) -}}
 {{- end -}}
 {{- end -}}
 {{- end -}}

@@ -10,7 +10,7 @@ nothing runs, and its part may change.
 {{- range (lookup "apps/v1" "StatefulSet" .Release.Namespace "").items -}}
 {{- if deepEqual .spec.selector.matchLabels $selector -}}
 {{- if ne .metadata.name $fullname -}}
-{{- fail (printf "the loggers of this release are the StatefulSet %s; under the name %s they would begin an empty log on new volumes. Set fullnameOverride=%s, or install another release" .metadata.name $fullname .metadata.name) -}}
+{{- fail (printf "this upgrade would rename the loggers' StatefulSet from %s to %s, and the loggers would start with an empty log on new volumes. Set fullnameOverride=%s, or install another release" .metadata.name $fullname .metadata.name) -}}
 {{- end -}}
 {{- include "distributed-logger.checkRunningVersion" (list $ .) -}}
 {{- include "distributed-logger.checkVolume" (list . "logger" $.Values.logger) -}}
@@ -18,7 +18,7 @@ nothing runs, and its part may change.
 {{- $cluster := include "distributed-logger.cluster" $ -}}
 {{- $before := (lookup "v1" "ConfigMap" $.Release.Namespace $fullname | dig "data" "DLOG_CLUSTER" $cluster) -}}
 {{- if ne $before $cluster -}}
-{{- fail (printf "logger.cluster would change from %s to %s, and loggers of two clusters do not talk to each other. Set logger.cluster=%s" $before $cluster $before) -}}
+{{- fail (printf "logger.cluster would change from %s to %s, but loggers with different cluster names cannot replicate to each other. Set logger.cluster=%s" $before $cluster $before) -}}
 {{- end -}}
 {{- end -}}
 {{- end -}}
@@ -72,7 +72,7 @@ lock its clients out unannounced.
 {{- define "distributed-logger.checkAtOnce" -}}
 {{- $root := first . -}}
 {{- $pod := toJson (index . 1).spec.template -}}
-{{- $advice := "%s must change in all pods at once: delete the StatefulSets first, see docs/how-to/secure.md. The volumes remain" -}}
+{{- $advice := "%s must change in all pods at once, so delete the StatefulSets first. The volumes remain. See docs/how-to/secure.md" -}}
 {{- range include "distributed-logger.atOnce" $root | fromJsonArray -}}
 {{- if and (eq .role (last $)) (ne (contains .mark $pod) .isWanted) -}}
 {{- if $root.Values.secrets.generate }}{{ fail (include "distributed-logger.closingAdvice" (list $root $root.Release.Namespace)) }}{{ end -}}
@@ -115,7 +115,7 @@ place, so a StatefulSet that exists keeps it.
 {{- end -}}
 {{- $leastMi := get $leastMemoryMi (printf "%s.%s" $role $path) | default 0 -}}
 {{- if and $bytes (lt $bytes (mulf $leastMi 1048576)) -}}
-{{- fail (printf "%s.%s is %v. With less than %dMi the program cannot run" $role $path $size $leastMi) -}}
+{{- fail (printf "%s.%s is %v, but the container needs at least %dMi to run" $role $path $size $leastMi) -}}
 {{- end -}}
 {{- end -}}
 {{- end -}}

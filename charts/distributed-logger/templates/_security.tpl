@@ -49,10 +49,10 @@ alone, as *.name-headless, is no name to Node. */}}
 {{- $values := .Values -}}
 {{- $fullname := include "distributed-logger.fullname" . -}}
 {{- if eq (toString $values.enabled) "false" -}}
-{{- fail "enabled has an effect only if this chart is a dependency with the condition distributed-logger.enabled" -}}
+{{- fail "enabled=false has an effect only if this chart is a dependency with the condition distributed-logger.enabled. Add that condition to the parent chart, or remove the value" -}}
 {{- end -}}
 {{- if not (regexMatch "^[a-z]" $fullname) -}}
-{{- fail (printf "fullnameOverride must be set: Services are named after %q, and a Service's name begins with a letter" $fullname) -}}
+{{- fail (printf "fullnameOverride must be set: Services are named after %q, but a Service name must begin with a letter" $fullname) -}}
 {{- end -}}
 {{- if has $values.leaderService.name (list $fullname (printf "%s-headless" $fullname) (printf "%s-consul" $fullname)) -}}
 {{- fail (printf "leaderService.name must not be %q, which is the name of another Service of this release" $values.leaderService.name) -}}
@@ -64,13 +64,13 @@ alone, as *.name-headless, is no name to Node. */}}
 {{- fail "leaderService.loadBalancerSourceRanges needs leaderService.type=LoadBalancer" -}}
 {{- end -}}
 {{- if gt (include "distributed-logger.replicas" . | int) (int $values.logger.maxReplicas) -}}
-{{- fail "logger.replicas is more than logger.maxReplicas: the loggers could not label the pods beyond it" -}}
+{{- fail "logger.replicas is more than logger.maxReplicas, so the additional loggers could not label their pods. Raise logger.maxReplicas" -}}
 {{- end -}}
 {{- if and $values.logger.apiUrl (not (hasPrefix (printf "%s://" (include "distributed-logger.apiScheme" .)) $values.logger.apiUrl)) -}}
 {{- fail (printf "logger.apiUrl must begin with %s:// to match api.tls" (include "distributed-logger.apiScheme" .)) -}}
 {{- end -}}
 {{- if regexMatch "^https?://(0\\.0\\.0\\.0|\\[[0:]+\\])([:/]|$)" ($values.logger.apiUrl | default "") -}}
-{{- fail "logger.apiUrl is the address to which clients are sent, so it must name a host, not all addresses" -}}
+{{- fail "logger.apiUrl is the address to which clients are sent, so it must name a host, not a wildcard address such as 0.0.0.0" -}}
 {{- end -}}
 {{- include "distributed-logger.checkSizes" . -}}
 {{- include "distributed-logger.checkRemoteClusters" . -}}
@@ -81,10 +81,10 @@ alone, as *.name-headless, is no name to Node. */}}
 {{- fail "monitoring.tokenSecret.name must be set: with api.tokens.forMetrics Prometheus needs a token" -}}
 {{- end -}}
 {{- if and $values.api.tokens.forMetrics (not $values.api.tokens.secretName) -}}
-{{- fail "api.tokens.forMetrics needs an API that requires tokens" -}}
+{{- fail "api.tokens.forMetrics needs an API that requires tokens, so remove api.open or secrets.generate=false, or set api.tokens.secretName" -}}
 {{- end -}}
 {{- if and $values.api.kubernetesAccess (not $values.api.tokens.secretName) -}}
-{{- fail "api.kubernetesAccess needs an API that requires tokens, so remove api.open or secrets.generate=false, or set api.tokens.secretName. The release's own pods use tokens that need no API server" -}}
+{{- fail "api.kubernetesAccess needs an API that requires tokens, so remove api.open or secrets.generate=false, or set api.tokens.secretName. The release's own pods need tokens that work without the Kubernetes API server" -}}
 {{- end -}}
 {{- if and $values.kafka.outside.type (not $values.kafka.enabled) -}}
 {{- fail "kafka.outside needs kafka.enabled" -}}
@@ -97,10 +97,10 @@ alone, as *.name-headless, is no name to Node. */}}
 {{- fail "monitoring.consulTokenSecret must not be the token of consul.tokenSecret: Consul registers each token only once, with one set of rights" -}}
 {{- end -}}
 {{- if $values.consul.tls.caSecret.name -}}
-{{- fail "consul.tls.caSecret is for an external Consul; the chart's own has consul.tls.secretName" -}}
+{{- fail "consul.tls.caSecret is for an external Consul. For the bundled Consul, use consul.tls.secretName" -}}
 {{- end -}}
 {{- else if or $values.consul.tls.secretName $values.consul.acl.managementSecret.name $values.consul.gossip.keySecret.name -}}
-{{- fail "consul.tls.secretName, consul.acl and consul.gossip are for the chart's own Consul; an external one has consul.tls.caSecret and consul.tokenSecret" -}}
+{{- fail "consul.tls.secretName, consul.acl and consul.gossip are for the bundled Consul. For an external Consul, use consul.tls.caSecret and consul.tokenSecret" -}}
 {{- end -}}
 {{- end -}}
 

@@ -4,9 +4,9 @@ groups:
     rules:
       - alert: DistributedLoggerNoLeader
         annotations:
-          description: For 30 seconds no logger of {{ $labels.logger_cluster }} in {{ $labels.namespace }} has led. Nothing can be appended.
+          description: "{{ $labels.logger_cluster }} in the namespace {{ $labels.namespace }} has had no leader for 30 seconds. All appends fail."
           runbook: docs/how-to/runbooks/no-leader.md
-          summary: No logger leads {{ $labels.logger_cluster }}
+          summary: "{{ $labels.logger_cluster }} has no leader"
         expr: |-
           sum by (namespace, logger_cluster) (distributed_logger_is_leader{job="distributed-logger",logger_cluster="distributed-logger"}) == 0
           or
@@ -16,9 +16,9 @@ groups:
           severity: critical
       - alert: DistributedLoggerMoreThanOneLeader
         annotations:
-          description: Only one of them can commit, since a majority follows one epoch. The others should have stepped down within a second.
+          description: No records are at risk, because only one of them can commit. The others should have stepped down within a second.
           runbook: docs/how-to/runbooks/more-than-one-leader.md
-          summary: "{{ $value }} loggers of {{ $labels.logger_cluster }} claim to lead"
+          summary: "{{ $value }} loggers of {{ $labels.logger_cluster }} claim to be the leader"
         expr: |-
           count by (namespace, logger_cluster) (
             distributed_logger_is_leader{job="distributed-logger",logger_cluster="distributed-logger"} == 1
@@ -30,7 +30,7 @@ groups:
           severity: critical
       - alert: DistributedLoggerLeaderNotRouted
         annotations:
-          description: "{{ $labels.pod }} leads, but the Service has not routed to it for 30 seconds, and no other member could take over. Collectors and other clients of the Service cannot append."
+          description: "{{ $labels.pod }} is the leader, but the Service has not routed to it for 30 seconds, and no other member could take over. Collectors and other clients of the Service cannot append."
           runbook: docs/how-to/runbooks/leader-not-routed.md
           summary: "The leader Service of {{ $labels.logger_cluster }} has no leader: {{ $labels.reason }}"
         expr: distributed_logger_leader_routed{job="distributed-logger",logger_cluster="distributed-logger"} == 0
@@ -39,7 +39,7 @@ groups:
           severity: critical
       - alert: DistributedLoggerLeaderNotLabelled
         annotations:
-          description: "{{ $labels.pod }} has led for 30 seconds and cannot label its pod. Clients that use the Service cannot append."
+          description: "{{ $labels.pod }} has been the leader for 30 seconds, but cannot label its pod. Clients that use the Service cannot append."
           runbook: docs/how-to/runbooks/label-mismatch.md
           summary: The leader Service of {{ $labels.logger_cluster }} does not route to the leader
         expr: |-
@@ -60,7 +60,7 @@ groups:
           severity: warning
       - alert: DistributedLoggerLeadershipFlapping
         annotations:
-          description: About {{ printf "%.0f" $value }} changes within 15 minutes. Each delays appends for a moment.
+          description: About {{ printf "%.0f" $value }} leader changes happened within 15 minutes. Each change briefly delays appends.
           runbook: docs/how-to/runbooks/leadership-flapping.md
           summary: The leader of {{ $labels.logger_cluster }} changes too often
         expr: |-
@@ -73,7 +73,7 @@ groups:
           severity: warning
       - alert: DistributedLoggerQuorumAtRisk
         annotations:
-          description: Only {{ $value }} members take part, at most a bare majority. Without a majority, nothing can be appended.
+          description: Only {{ $value }} members are active, so there is no spare member. Without a majority, all appends fail.
           runbook: docs/how-to/runbooks/quorum-at-risk.md
           summary: "{{ $labels.logger_cluster }} cannot lose another member"
         expr: |-
@@ -91,7 +91,7 @@ groups:
           severity: critical
       - alert: DistributedLoggerMajorityOnOneNode
         annotations:
-          description: Without that node, the {{ $labels.majority_of }} pods have no majority. Once another node is schedulable, delete the pod {{ $labels.pod_to_delete }}.
+          description: If that node fails, the {{ $labels.majority_of }} pods lose their majority. Once another node is schedulable, delete the pod {{ $labels.pod_to_delete }}.
           runbook: docs/how-to/runbooks/majority-on-one-node.md
           summary: "{{ $labels.logger_cluster }} cannot lose the node {{ $labels.critical_node }}"
         expr: |-
@@ -105,7 +105,7 @@ groups:
         annotations:
           description: According to {{ $labels.pod }}, the follower is far behind, or its log has not been compared with the leader's. It does not help to commit new records.
           runbook: docs/how-to/runbooks/follower-lagging.md
-          summary: "{{ $labels.follower }} does not keep up with its leader"
+          summary: "{{ $labels.follower }} is lagging behind the leader"
         expr: |-
           distributed_logger_follower_lag_records{job="distributed-logger",logger_cluster="distributed-logger"} > 10000
           or
@@ -115,7 +115,7 @@ groups:
           severity: warning
       - alert: DistributedLoggerGroupLagging
         annotations:
-          description: It has been far behind for 15 minutes, and has {{ $value }} records still to read.
+          description: The group has been far behind for 15 minutes, and has {{ $value }} unread records.
           runbook: docs/how-to/runbooks/group-lagging.md
           summary: The consumer group {{ $labels.group }} is behind in {{ $labels.topic }}
         expr: max by (namespace, logger_cluster, group, topic) (distributed_logger_group_lag_records{job="distributed-logger",logger_cluster="distributed-logger"}) > 10000
@@ -124,7 +124,7 @@ groups:
           severity: warning
       - alert: DistributedLoggerCommitStalled
         annotations:
-          description: The leader has records that no majority acknowledges, or stepped down because of that in the last 5 minutes.
+          description: The leader cannot replicate its records to a majority, or it stepped down for that reason in the last 5 minutes.
           runbook: docs/how-to/runbooks/commit-stalled.md
           summary: Records of {{ $labels.logger_cluster }} are not being committed
         expr: |-
@@ -153,7 +153,7 @@ groups:
           severity: warning
       - alert: DistributedLoggerConsulUnreachable
         annotations:
-          description: Appends continue under the present leader, but without Consul no other logger can take over.
+          description: Appends continue under the current leader, but without Consul no other logger can take over.
           runbook: docs/how-to/runbooks/consul-unreachable.md
           summary: "{{ $labels.pod }} cannot reach Consul"
         expr: distributed_logger_consul_reachable{job="distributed-logger",logger_cluster="distributed-logger"} == 0
@@ -162,7 +162,7 @@ groups:
           severity: warning
       - alert: DistributedLoggerConsulNoLeader
         annotations:
-          description: Appends continue while the loggers' leader lives, but no other logger can take over.
+          description: Appends continue under the current leader of the loggers, but no other logger can take over.
           runbook: docs/how-to/runbooks/consul-servers.md
           summary: The Consul servers of {{ $labels.logger_cluster }} have no leader
         expr: sum by (namespace, logger_cluster) (consul_server_isLeader{job="distributed-logger-consul",logger_cluster="distributed-logger"}) == 0
@@ -171,7 +171,7 @@ groups:
           severity: critical
       - alert: DistributedLoggerConsulQuorumAtRisk
         annotations:
-          description: Without a majority of the Consul servers no logger can take over.
+          description: Without a majority of the Consul servers, no logger can take over if the leader fails.
           runbook: docs/how-to/runbooks/consul-servers.md
           summary: A Consul server of {{ $labels.logger_cluster }} is missing, and another loss would stop Consul
         expr: |-
@@ -183,16 +183,16 @@ groups:
           severity: warning
       - alert: DistributedLoggerClockWrong
         annotations:
-          description: It differs from the time that a majority of the loggers agrees on. One wrong clock does not affect the log. If a majority is ahead, log time follows, and retention by age deletes too early.
+          description: It differs from the time that a majority of the loggers agrees on. One wrong clock does not affect the log. If a majority of the clocks is ahead, timestamps move ahead too, and retention by age deletes records too early.
           runbook: docs/how-to/runbooks/clock-wrong.md
-          summary: The clock of the node of {{ $labels.pod }} is wrong by {{ $value | humanizeDuration }}
+          summary: The clock on the node of {{ $labels.pod }} is off by {{ $value | humanizeDuration }}
         expr: abs(distributed_logger_clock_offset_seconds{job="distributed-logger",logger_cluster="distributed-logger"}) > 10
         for: 2m
         labels:
           severity: warning
       - alert: DistributedLoggerLogTimeAhead
         annotations:
-          description: Timestamps never go back. Until the clocks have caught up, new records get the last timestamp, and retention by age deletes late.
+          description: Timestamps never go backwards. Until the clocks catch up, new records get the same future timestamp, and retention by age deletes records late.
           runbook: docs/how-to/runbooks/clock-wrong.md
           summary: The timestamps in the log of {{ $labels.logger_cluster }} are {{ $value | humanizeDuration }} ahead
         expr: max by (namespace, logger_cluster) (distributed_logger_log_time_ahead_seconds{job="distributed-logger",logger_cluster="distributed-logger"}) > 60
@@ -201,9 +201,9 @@ groups:
           severity: warning
       - alert: DistributedLoggerRegisterUnreadable
         annotations:
-          description: The value of its key is invalid. Appends continue under the present leader, but no other logger can take over.
+          description: The key has an invalid value. Appends continue under the current leader, but no other logger can take over.
           runbook: docs/how-to/runbooks/register-unreadable.md
-          summary: "{{ $labels.pod }} cannot read the register in Consul"
+          summary: "{{ $labels.pod }} cannot read the leader election key (the register) in Consul"
         expr: distributed_logger_register_readable{job="distributed-logger",logger_cluster="distributed-logger"} == 0
         for: 1m
         labels:
@@ -219,7 +219,7 @@ groups:
           severity: warning
       - alert: DistributedLoggerCertificateAlmostExpired
         annotations:
-          description: It has {{ $value | humanizeDuration }} left. After that, clients (use api) or the other loggers (use peer) refuse to connect.
+          description: It has {{ $value | humanizeDuration }} left. Clients reject an expired api certificate, and the other loggers reject an expired peer certificate.
           runbook: docs/how-to/runbooks/certificate-expiring.md
           summary: The {{ $labels.use }} certificate of {{ $labels.pod }} is about to expire, or has expired
         expr: distributed_logger_tls_certificate_expiry_timestamp_seconds{job="distributed-logger",logger_cluster="distributed-logger"} - time() < 2 * 86400
@@ -230,14 +230,14 @@ groups:
         annotations:
           description: Only {{ $value | humanizePercentage }} of it is free.
           runbook: docs/how-to/runbooks/disk-filling.md
-          summary: The volume of {{ $labels.pod }} is filling
+          summary: The volume of {{ $labels.pod }} is filling up
         expr: distributed_logger_log_disk_free_bytes{job="distributed-logger",logger_cluster="distributed-logger"} / distributed_logger_log_disk_size_bytes{job="distributed-logger",logger_cluster="distributed-logger"} < 0.15
         for: 5m
         labels:
           severity: warning
       - alert: DistributedLoggerDiskFullSoon
         annotations:
-          description: At the rate of the last hour. Appends are then refused with 507 until there is space.
+          description: This estimate uses the growth in the last hour. A full volume can make appends fail with HTTP 507 until space is freed.
           runbook: docs/how-to/runbooks/disk-filling.md
           summary: The volume of {{ $labels.pod }} will be full within 4 hours
         expr: |-
@@ -251,7 +251,7 @@ groups:
           severity: warning
       - alert: DistributedLoggerDiskFull
         annotations:
-          description: The logger cannot store records. If it leads, or if a majority of the volumes is full, nothing can be appended.
+          description: The logger cannot store records. If it is the leader, or if a majority of the volumes is full, all appends fail.
           runbook: docs/how-to/runbooks/disk-filling.md
           summary: The volume of {{ $labels.pod }} is full
         expr: distributed_logger_log_disk_full{job="distributed-logger",logger_cluster="distributed-logger"} == 1
@@ -259,33 +259,33 @@ groups:
           severity: critical
       - alert: DistributedLoggerKeptNearLimit
         annotations:
-          description: They keep {{ $value | humanizePercentage }} of what the log has room for.
+          description: These topics use {{ $value | humanizePercentage }} of their limit, which is half of logger.retentionBytes. Above the limit, appends to them are rejected.
           runbook: docs/how-to/runbooks/kept-limit.md
-          summary: Topics with their own retention will soon be refused
+          summary: Topics with their own retention are close to their shared size limit
         expr: distributed_logger_kept_bytes{job="distributed-logger",logger_cluster="distributed-logger"} / distributed_logger_kept_limit_bytes{job="distributed-logger",logger_cluster="distributed-logger"} > 0.85
         for: 5m
         labels:
           severity: warning
       - alert: DistributedLoggerKeptOverLimit
         annotations:
-          description: They keep more than half of the log's retention by size. Nothing that they keep is deleted.
+          description: These topics use more than half of logger.retentionBytes. None of their records is deleted to make room.
           runbook: docs/how-to/runbooks/kept-limit.md
-          summary: Appends to topics with their own retention are refused
+          summary: Appends to topics with their own retention are rejected
         expr: distributed_logger_kept_bytes{job="distributed-logger",logger_cluster="distributed-logger"} > distributed_logger_kept_limit_bytes{job="distributed-logger",logger_cluster="distributed-logger"}
         labels:
           severity: critical
       - alert: DistributedLoggerTooManyTopics
         annotations:
-          description: Their lines are stored in the parent topic, which their teams cannot read.
+          description: The logs of these namespaces go to a shared topic. Only users who can read all namespaces can find them there.
           runbook: docs/how-to/runbooks/too-many-topics.md
-          summary: New namespaces get no topic
+          summary: The loggers cannot create topics for new namespaces
         expr: max by (namespace, logger_cluster) (distributed_logger_topics_exhausted{job="distributed-logger",logger_cluster="distributed-logger"}) == 1
         for: 5m
         labels:
           severity: critical
       - alert: DistributedLoggerTopicFlooded
         annotations:
-          description: It gets {{ $value | humanize }} records a second, far more than usual. Once the budget is full, its own history gets shorter.
+          description: The topic receives {{ $value | humanize }} records a second, far more than usual. Once its shared size limit (the budget) is reached, its oldest records are deleted sooner.
           runbook: docs/how-to/runbooks/flood.md
           summary: The topic {{ $labels.topic }} is flooded
         expr: |-
@@ -300,7 +300,7 @@ groups:
           severity: warning
       - alert: DistributedLoggerBucketUnusable
         annotations:
-          description: Old records cannot be read, and the volumes keep everything that is not saved.
+          description: Old records cannot be read. The volumes keep all records that are not in the bucket yet, and may fill up.
           runbook: docs/how-to/runbooks/bucket-unusable.md
           summary: The bucket of {{ $labels.pod }} cannot be used
         expr: distributed_logger_bucket_usable{job="distributed-logger",logger_cluster="distributed-logger"} == 0
@@ -311,7 +311,7 @@ groups:
         annotations:
           description: Records of the last {{ $value | humanizeDuration }} are not in the bucket.
           runbook: docs/how-to/runbooks/bucket-unusable.md
-          summary: The backup of {{ $labels.logger_cluster }} is old
+          summary: The backup of {{ $labels.logger_cluster }} is overdue
         expr: |-
           distributed_logger_bucket_backup_age_seconds{job="distributed-logger",logger_cluster="distributed-logger"} > 2 * distributed_logger_bucket_backup_interval_seconds{job="distributed-logger",logger_cluster="distributed-logger"}
           and
@@ -321,7 +321,7 @@ groups:
           severity: critical
       - alert: DistributedLoggerBucketDamaged
         annotations:
-          description: Its records cannot be read. dlog health names it.
+          description: The records in that object cannot be read. Run dlog health to see its name.
           runbook: docs/how-to/runbooks/bucket-damaged.md
           summary: An object in the bucket of {{ $labels.pod }} is missing or damaged
         expr: distributed_logger_bucket_damaged{job="distributed-logger",logger_cluster="distributed-logger"} == 1
@@ -329,7 +329,7 @@ groups:
           severity: critical
       - alert: DistributedLoggerLogDamaged
         annotations:
-          description: Its disk does not return what was stored, and it could not repair that from another logger.
+          description: The logger found corrupt data on its volume. It could not repair the data from another logger, or it has moved its damaged log aside.
           runbook: docs/how-to/runbooks/log-damaged.md
           summary: The log of {{ $labels.pod }} is damaged
         expr: |-
@@ -341,7 +341,7 @@ groups:
           severity: critical
       - alert: DistributedLoggerAppendErrors
         annotations:
-          description: The loggers cause these errors, not the clients. Clients that retry with a producer id and sequence lose and duplicate nothing.
+          description: The loggers cause these errors, not the clients. Clients that retry with a producer id and sequence number neither lose nor duplicate records.
           runbook: docs/how-to/runbooks/append-errors.md
           summary: "{{ $value | humanizePercentage }} of the appends to {{ $labels.logger_cluster }} fail"
         expr: |-
@@ -380,7 +380,7 @@ groups:
           severity: warning
       - alert: DistributedLoggerCollectorLostLines
         annotations:
-          description: Some log lines or Kubernetes Events will never be stored. The runbook explains each reason, and where to find the notices.
+          description: Some log lines or Kubernetes Events will never be stored. The runbook explains each reason, and where to find the loss notices.
           runbook: docs/how-to/runbooks/collector-lost-lines.md
           summary: "The collector {{ $labels.pod }} has lost log lines: {{ $labels.reason }}"
         expr: |-
@@ -426,7 +426,7 @@ groups:
           severity: warning
       - alert: DistributedLoggerAlertSenderCannotDeliver
         annotations:
-          description: This Alertmanager receives no alerts about broken workloads. Those that it has resolve after an hour, even if their problems continue.
+          description: This Alertmanager receives no alerts about broken workloads. Its current alerts resolve after an hour, even if their problems continue.
           runbook: docs/how-to/runbooks/alert-sender.md
           summary: The alert sender of {{ $labels.logger_cluster }} cannot deliver to {{ $labels.alertmanager }}
         expr: distributed_logger_alerts_delivering{job="distributed-logger-alerts",logger_cluster="distributed-logger"} == 0
@@ -435,7 +435,7 @@ groups:
           severity: warning
       - alert: DistributedLoggerRemoteClusterSilent
         annotations:
-          description: Its lines wait on its nodes until the queues are full. Searches and alerts do not show what happens there.
+          description: The collectors of that cluster queue its logs until their queues are full. Searches and alerts do not cover these logs.
           runbook: docs/how-to/runbooks/remote-cluster-silent.md
           summary: No logs arrive from the cluster {{ $labels.remote_cluster }}
         expr: |-
@@ -459,9 +459,9 @@ groups:
           severity: warning
       - alert: DistributedLoggerScrapeMissing
         annotations:
-          description: One does not answer, or is not among the targets{{ with $labels.pod }} ({{ . }}){{ end }}. The other alerts do not cover it.
+          description: A pod{{ with $labels.pod }} ({{ . }}){{ end }} does not respond, or is missing from the scrape targets. The other alerts do not cover it.
           runbook: docs/how-to/runbooks/scrape-missing.md
-          summary: Prometheus does not reach every logger and Consul server of {{ $labels.logger_cluster }}
+          summary: Prometheus cannot scrape every logger and Consul server of {{ $labels.logger_cluster }}
         expr: |-
           up{job="distributed-logger",logger_cluster="distributed-logger"} == 0
           or

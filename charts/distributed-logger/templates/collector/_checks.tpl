@@ -31,13 +31,13 @@
 {{- fail "collector.proxy needs collector.endpoint: only a remote cluster sends through a proxy" -}}
 {{- end -}}
 {{- range ($collector.mask).expressions -}}
-{{- if mustRegexMatch . "" }}{{ fail (printf "collector.mask.expressions: %q matches the empty text" .) }}{{ end -}}
+{{- if mustRegexMatch . "" }}{{ fail (printf "collector.mask.expressions: %q matches the empty string. Change it to match at least one character" .) }}{{ end -}}
 {{- include "distributed-logger.checkRe2js" (list "collector.mask.expressions" .) -}}
 {{- end -}}
 {{- range $collector.excludeLines -}}
 {{- /* ^$ also matches the empty text, but only as a whole line. */ -}}
 {{- if and (mustRegexMatch . "") (has "" (regexFindAll . "\ufdd0" 1)) -}}
-{{- fail (printf "collector.excludeLines: %q matches the empty text inside a line, so it would drop every line" .) -}}
+{{- fail (printf "collector.excludeLines: %q matches the empty string inside a line, so it would drop every line" .) -}}
 {{- end -}}
 {{- /* [DEBUG] looks like a tag. src/collector/excluded-lines.ts has the same rule. */ -}}
 {{- $class := `(?:\.\*)?\[\^?\]?(?:\[:\^?[a-z]+:\]|\\.|[^\]\\])*\]\+?(?:\.\*)?` -}}

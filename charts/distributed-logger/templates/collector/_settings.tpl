@@ -130,7 +130,7 @@ default of 128 MiB such a volume would be full before the budget is.
 {{- end -}}
 {{- with and .Values.logger.enabled .Values.api.tls.secretName -}}
 {{- if not (or $collector.caSecret.name $isBeside) -}}
-{{- fail "collector.caSecret.name must be set: in its own namespace the collector cannot read the Secret of api.tls" -}}
+{{- fail "collector.caSecret.name must be set: the collector runs in another namespace, so it cannot read the Secret of api.tls" -}}
 {{- end -}}
 {{- $_ := set $secrets "api-ca" (empty $collector.caSecret.name | ternary (dict "name" . "key" "ca.crt") $collector.caSecret) -}}
 {{- end -}}

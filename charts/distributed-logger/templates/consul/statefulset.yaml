@@ -149,7 +149,7 @@ spec:
             - name: serf-udp
               containerPort: 8301
               protocol: UDP
-          # A Raft leader hands over before it stops, which needs Consul 1.15. Writes then pause for 20 ms instead of 2.7 s (measured).
+          # A Raft leader transfers its leadership before it stops, so that writes do not wait for an election. This needs Consul 1.15.
           lifecycle:
             preStop:
               exec:

@@ -157,7 +157,7 @@ Takes (list $ "namespace, or a variable for it"). */}}
 {{- else -}}
 {{- $cluster := printf "%s-%s" .Release.Namespace $fullname -}}
 {{- if gt (len $cluster) 63 -}}
-{{- fail (printf "logger.cluster must be set: %q has more than 63 characters" $cluster) -}}
+{{- fail (printf "logger.cluster must be set: the default name %q has more than 63 characters" $cluster) -}}
 {{- end -}}
 {{- $cluster -}}
 {{- end -}}
@@ -197,10 +197,10 @@ Takes (list $ "namespace, or a variable for it"). */}}
 {{- $segment := min 134217728 (divf $retention 4 | int64) -}}
 {{- $size := .Values.logger.persistence.size -}}
 {{- if and $retention (gt (addf $retention $segment 16777216) (include "distributed-logger.bytes" $size | float64)) -}}
-WARNING: logger.retentionBytes is {{ int64 $retention }}. One segment more does not fit on a volume of logger.persistence.size
-({{ $size }}): appends get 507 before old segments are deleted.
+WARNING: logger.retentionBytes is {{ int64 $retention }}. That plus one more segment (log file) does not fit in logger.persistence.size
+({{ $size }}), so appends fail with HTTP 507 before old segments are deleted. Lower logger.retentionBytes, or use larger volumes.
 {{- else if and $retention (gt (addf $retention (mul 3 $segment) 16777216) (include "distributed-logger.bytes" $size | float64)) -}}
 With a bucket, or once a topic has its own retention or is compacted, leave room for three segments ({{ mul 3 $segment }} bytes)
-beyond logger.retentionBytes. A volume of {{ $size }} has less: appends can then get 507 until old segments are deleted.
+beyond logger.retentionBytes. A volume of {{ $size }} is too small for that, so appends could fail with HTTP 507 until old segments are deleted.
 {{- end -}}
 {{- end -}}

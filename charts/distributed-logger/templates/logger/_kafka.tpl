@@ -14,13 +14,13 @@ null there is one for every pod that may come, since a leader that they cannot r
 {{- fail (printf "kafka.outside.address must be host:port for every logger; for logger %d it is %q" $index $address) -}}
 {{- end -}}
 {{- if regexMatch "^(0\\.0\\.0\\.0|\\[[0:]+\\]):" $address -}}
-{{- fail "kafka.outside.address is the address to which clients are sent, so it must name a host, not all addresses" -}}
+{{- fail "kafka.outside.address is the address to which clients are sent, so it must name a host, not a wildcard address such as 0.0.0.0" -}}
 {{- end -}}
 {{- $addresses = append $addresses $address -}}
 {{- $ports = append $ports $port -}}
 {{- end -}}
 {{- if lt (len (uniq (ternary $ports $addresses (eq $outside.type "NodePort")))) $replicas -}}
-{{- fail (printf "kafka.outside.address must contain {ordinal}%s: each logger needs its own" (ternary " in its port" "" (eq $outside.type "NodePort"))) -}}
+{{- fail (printf "kafka.outside.address must contain {ordinal}%s: each logger needs its own address" (ternary " in its port" "" (eq $outside.type "NodePort"))) -}}
 {{- end -}}
 {{- dict "addresses" $addresses | toJson -}}
 {{- end -}}

@@ -81,10 +81,10 @@ of logger.retentionBytes: with the collector's two fifths, that stays below the 
 {{- $topic := ternary . (dict "name" .) (kindIs "map" .) -}}
 {{- $count := int ($topic.partitions | default 1) -}}
 {{- if has $topic.name (list "." "..") -}}
-{{- fail (printf "logger.topics must not contain %q, which is no name for a topic" $topic.name) -}}
+{{- fail (printf "logger.topics must not contain %q, which is not a valid topic name" $topic.name) -}}
 {{- end -}}
 {{- if and (hasSuffix "*" $topic.name) (or $topic.partitions (not (hasKey ($topic.settings | default dict) "budget.bytes"))) -}}
-{{- fail (printf "logger.topics: the pattern %q needs the setting budget.bytes, and has no partitions" $topic.name) -}}
+{{- fail (printf "logger.topics: the pattern %q needs the setting budget.bytes, and must not set partitions" $topic.name) -}}
 {{- end -}}
 {{- if hasKey $names $topic.name -}}
 {{- fail (printf "logger.topics must not contain %q twice" $topic.name) -}}
@@ -93,7 +93,7 @@ of logger.retentionBytes: with the collector's two fifths, that stays below the 
 {{- if ne $topic.name $default -}}
 {{- $partitions = add $partitions $count -}}
 {{- else if gt $count 1 -}}
-{{- fail (printf "logger.topics: %q is the default topic, which has one partition" $topic.name) -}}
+{{- fail (printf "logger.topics: %q is the default topic, which must have one partition" $topic.name) -}}
 {{- end -}}
 {{- end -}}
 {{- if gt $partitions 16000 -}}

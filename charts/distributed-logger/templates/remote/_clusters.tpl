@@ -47,13 +47,13 @@
 {{- end -}}
 {{- range $name, $cluster := $values.remoteClusters -}}
 {{- if not $values.api.tokens.secretName -}}
-{{- fail "remoteClusters needs an API that requires tokens, so remove api.open or secrets.generate=false. Without tokens, any sender could pass for any cluster" -}}
+{{- fail "remoteClusters needs an API that requires tokens, so remove api.open or secrets.generate=false. Without tokens, any sender could impersonate any cluster" -}}
 {{- end -}}
 {{- if not (($cluster).tokenSecret).name -}}
 {{- fail (printf "remoteClusters.%s.tokenSecret.name must be set, unless secrets.generate creates the token" $name) -}}
 {{- end -}}
 {{- if and $values.collector.enabled (has ($values.collector.clusterName | default "") (list "" $name)) -}}
-{{- fail (printf "collector.clusterName must be set, and must differ from the remote cluster %s: it tells the local lines apart" $name) -}}
+{{- fail (printf "collector.clusterName must be set, and must differ from the remote cluster %s, because it identifies the log lines of the local cluster" $name) -}}
 {{- end -}}
 {{- if and ($cluster).sameNamespaces (not $values.api.kubernetesAccess) -}}
 {{- fail (printf "remoteClusters.%s.sameNamespaces needs api.kubernetesAccess" $name) -}}

@@ -103,7 +103,7 @@ lists the names twice, at most 128 KiB. So the list ends at 40,000 characters or
 {{- $default := include "distributed-logger.defaultTopic" . -}}
 {{- $isFilled := eq $default "__audit" | ternary .Values.api.audit (or .Values.collector.enabled .Values.remoteClusters) -}}
 {{- if and $isFilled (include "distributed-logger.overlaps" (list $default $guarded)) -}}
-{{- fail (printf "the default topic %s would hold pod logs or the audit, but the leader prints it and the token for programs reads it. Change collector.topic, collector.namespaceTopics or kafka.topic, so that the names differ" $default) -}}
+{{- fail (printf "the default topic %s would hold pod logs or the audit log, but the leader prints that topic, and the generated token for programs can read it. Change collector.topic, collector.namespaceTopics or kafka.topic, so that the names differ" $default) -}}
 {{- end -}}
 {{- $names := list $default -}}
 {{- $size := 0 -}}
