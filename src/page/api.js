@@ -130,6 +130,6 @@ export async function readRecord({ topic, partition, offset }) {
     row.offset < offset ||
     (typeof value !== 'string' && value !== null)
   )
-    throw new Error(`the answer is no record from offset ${offset} on`);
+    throw new Error(`the response is not a record at offset ${offset} or later`);
   return row;
 }

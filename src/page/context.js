@@ -81,7 +81,7 @@ async function load(isCentred) {
     byId('context-sources').hidden = source === '' && !anySource.checked;
     if (lacksEvents) say(byId('context-error'), 'Only the nearest Events are shown.');
     if (!end.complete)
-      say(byId('context-error'), `Lines may be missing: ${end.error?.detail ?? 'time ran out'}.`);
+      say(byId('context-error'), `Lines may be missing: ${end.error?.detail ?? 'the search timed out'}.`);
   } catch (error) {
     if (signal.aborted) return;
     say(byId('context-source'), '');

@@ -16,7 +16,7 @@ export const deletedBefore = (hints = []) => hints.find(({ code }) => code === '
 export const noMatchText = (hints) =>
   deletedBefore(hints) === undefined
     ? 'No record matches.'
-    : 'Lines of this period may have been deleted. None of the remaining records matches.';
+    : 'Lines in this time range may have been deleted. None of the remaining records matches.';
 
 /** Empty if there is no such hint. @param {readonly SearchHint[]} hints */
 export const coverageOf = (hints = []) =>
@@ -41,5 +41,5 @@ export const shortfallOf = (answer) =>
 /** The same as a sentence below a table. @param {Parameters<typeof shortfallOf>[0]} answer */
 export const shortfallNote = (answer) =>
   answer.cursor === undefined
-    ? 'Some records were not counted: time ran out, or topics are missing.'
+    ? 'Some records were not counted: the search timed out, or some topics could not be searched.'
     : `These numbers are incomplete: ${shortfallOf(answer)}.`;

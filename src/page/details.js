@@ -36,12 +36,12 @@ export function detailsOf(row) {
   const actions = element(
     'p',
     { className: 'actions' },
-    element('a', { href: `${addressOf(row)}&context` }, 'Lines around it'),
+    element('a', { href: `${addressOf(row)}&context` }, 'Surrounding lines'),
     element('a', { href: addressOf(row) }, place),
     element('button', { type: 'button', className: 'link', onclick }, 'Copy link to it'),
     ...ids.slice(0, IDS_MAX).map((id) => findButton(id, `Find ${id}`, 'link')),
     element('span', { className: 'quiet' }, `${topic} · ${momentMs(time)} ${zone(time)}`),
-    isCut ? 'The record has more than is shown here.' : '',
+    isCut ? 'Only part of this record is shown.' : '',
     note,
   );
   const written = element(

@@ -67,7 +67,7 @@ export function transferSees({ role, leader, members: present }) {
 /** @param {boolean} leads @param {boolean} alone @param {Status['leader']} leader */
 function whyNot(leads, alone, leader) {
   if (leads) return alone ? 'There is no other member.' : '';
-  return leader === null ? 'There is no leader.' : `To transfer leadership, open the page of ${leader.id}.`;
+  return leader === null ? 'There is no leader.' : `To transfer leadership, open the web UI of ${leader.id}.`;
 }
 
 /**

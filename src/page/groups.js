@@ -37,7 +37,7 @@ export function showGroupsUnknown(error) {
   byId('groups-section').classList.add('unknown');
   const refusal = error instanceof Refused ? error : null;
   const reason =
-    refusal?.code === 'no-leader' ? 'there is no leader' : (refusal?.message ?? 'there is no answer');
+    refusal?.code === 'no-leader' ? 'there is no leader' : (refusal?.message ?? 'the logger did not respond');
   const since = hasRows ? ` The values below are from ${clock(shownAtMs)}.` : '';
   say(byId('groups-hint'), `The consumer groups cannot be read: ${reason}.${since}`);
 }

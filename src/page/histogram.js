@@ -173,7 +173,7 @@ export function showPlot(plot, isRenewed = false) {
   const step =
     plot === null || times.length === 0
       ? ''
-      : `${span(plot.stepMs)} a ${isStacked ? 'bar' : 'point'}, ${zone(times[0] ?? 0)}`;
+      : `${span(plot.stepMs)} per ${isStacked ? 'bar' : 'point'}, ${zone(times[0] ?? 0)}`;
   say(byId('histogram-step'), step);
   showTicks();
   showMarks(marks);

@@ -15,7 +15,7 @@ const REASONS = {
   start: 'after a start',
   shutdown: 'planned shutdown',
   silent: 'no heartbeats',
-  unfit: 'unfit leader',
+  unfit: 'unhealthy leader',
 };
 
 /** The transfer that this page has begun, until it succeeds. @type {{ to: string, epoch: number, atMs: number } | null} */
@@ -70,7 +70,7 @@ export function changeText([latest, earlier], nowMs) {
   const { withoutLeaderMs, withoutWritesMs } = latest;
   const pauses = [
     ...(withoutLeaderMs === null ? [] : [`no leader for ${milliseconds(withoutLeaderMs)}`]),
-    ...(withoutWritesMs === null ? [] : [`writes back after ${milliseconds(withoutWritesMs)}`]),
+    ...(withoutWritesMs === null ? [] : [`writes resumed after ${milliseconds(withoutWritesMs)}`]),
   ].join(', ');
   const change = `Leader changed ${seconds} s ago: ${from}${latest.leader}${reason === null ? '' : ` (${reason})`}.`;
   return pauses === '' ? change : `${change} ${pauses.charAt(0).toUpperCase()}${pauses.slice(1)}.`;
@@ -127,4 +127,8 @@ const duration = (ms, width = '') =>
   );
 
 const note = () =>
-  element('tr', {}, element('td', { colSpan: 7, className: 'quiet small' }, '* by its first record'));
+  element(
+    'tr',
+    {},
+    element('td', { colSpan: 7, className: 'quiet small' }, '* The time of the first record in the epoch'),
+  );

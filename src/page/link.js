@@ -12,7 +12,7 @@ export function copyLink(hash, note) {
   const view = currentView();
   const isLocal = SECRET_PATH.test(location.pathname);
   const base = isLocal ? 'http://localhost/' : location.origin + location.pathname;
-  const done = isLocal ? "Link copied. Others run dlog page --kube 'LINK'." : 'Link copied.';
+  const done = isLocal ? "Link copied. To open it, run dlog page --kube 'LINK'." : 'Link copied.';
   copy(base + searchOf({ ...view, ...shownPeriod(view) }) + hash, note, done);
 }
 

@@ -112,7 +112,7 @@ export function logsSee(present) {
       .join();
   const [formerIds, isFirst] = [ids(), topics.length === 0];
   topics = present;
-  if (topics.length === 0) state('There are no logs yet that you may read');
+  if (topics.length === 0) state('There are no logs yet that you have permission to read');
   if (isFirst && hasRemoteTopics(topics)) landOn(ALL_CLUSTERS);
   else if (isFirst && hasNamespaceTopics(topics)) landOn(ALL_PODS);
   else if (isFirst && topics.some(({ name }) => name === PODS_TOPIC)) landOn(PODS_TOPIC);
@@ -245,7 +245,7 @@ function showEnd(found, interruption) {
   const { missing, hasMore, hints, summary } = found;
   showFound(found, false);
   const why = (interruption || missing).replace(/\.$/, '');
-  const gaps = missing ? ' Matches may be missing between these.' : '';
+  const gaps = missing ? ' Matches may be missing between the rows shown.' : '';
   say(byId('log-incomplete'), why && `This search is incomplete: ${why}.${gaps}`);
   say(further, why ? 'Search further' : currentView().order === 'newest' ? 'Older records' : 'Newer records');
   further.hidden = !hasMore;

@@ -99,7 +99,7 @@ function markOld(error) {
 /** @param {unknown} error */
 function away(error) {
   const since = lastAnswerMs === null ? '' : ` The values below are from ${clock(lastAnswerMs)}.`;
-  if (!(error instanceof Refused)) return `This logger does not answer.${since} The page keeps trying.`;
+  if (!(error instanceof Refused)) return `This logger is not responding.${since} The web UI keeps trying.`;
   if (error.status !== 401) return `This logger refuses to show its status: ${error.message}.${since}`;
   return `The API ${token() === null ? 'needs a' : 'rejects this'} token: press Token.${since}`;
 }
@@ -121,7 +121,7 @@ function tell({ leader, members, consul, label, id, role, epoch, obstacle, damag
     );
   if (!consul.reachable)
     return notice(
-      'Consul does not answer. Reads and writes continue, but no other leader can be elected until it is back.',
+      'Consul is not responding. Reads and writes continue, but no other leader can be elected until it is back.',
       'warn',
     );
   if (consul.error !== null)

@@ -52,7 +52,7 @@ const sorted = (members) =>
  * @param {Status} status @param {boolean} isRefused
  */
 export function showOld({ id, cluster, members }, isRefused) {
-  const state = isRefused ? 'no access' : 'away';
+  const state = isRefused ? 'no access' : 'offline';
   document.title = `${id}: ${state} · ${cluster}`;
   const badge = byId('role');
   badge.className = 'badge bad';
@@ -62,7 +62,7 @@ export function showOld({ id, cluster, members }, isRefused) {
     .map((member) => pageOf(member));
   const others = byId('others');
   others.hidden = isRefused || links.length === 0;
-  fill(others, [element('span', {}, 'Open the page of another logger:'), ...links]);
+  fill(others, [element('span', {}, 'Open the web UI of another logger:'), ...links]);
 }
 
 /** @param {MemberStatus} member */
@@ -112,7 +112,8 @@ function facts({
  */
 export function quorum(connected, members, tolerated) {
   const needed = Math.floor(members / 2) + 1;
-  if (connected < needed) return { className: 'bad', more: `writes are stopped: they need ${needed}` };
+  if (connected < needed)
+    return { className: 'bad', more: `writes are stopped: they need ${needed} members` };
   const spare = tolerated ?? connected - needed;
   const className = connected < members ? 'warn' : '';
   if (spare === 0) return { className, more: 'one more loss stops writes' };
@@ -134,7 +135,7 @@ function commitText({ first, commit, end }, leader) {
 
 /** @param {Status['consul']} consul @returns {Fact} */
 function consulFact({ reachable, address, error }) {
-  if (!reachable) return ['⚠ away', { className: 'word bad', more: error ?? 'writes continue' }];
+  if (!reachable) return ['⚠ unreachable', { className: 'word bad', more: error ?? 'writes continue' }];
   if (error !== null) return ['⚠ reachable', { className: 'word bad', more: error }];
   return ['✓ reachable', { className: 'word good', more: address ?? '' }];
 }
@@ -158,7 +159,7 @@ function memberRow(member, status) {
   const link = element(
     'td',
     { className: connected ? 'good' : 'bad', title: peer },
-    connected ? '✓ connected' : '✕ away',
+    connected ? '✓ connected' : '✕ offline',
   );
   const perSecond = growth(id, end, performance.now());
   return element(

@@ -48,7 +48,7 @@ export async function loadChanges(view, loading) {
       showChanges(null, shortfallOf(part)),
     );
     changesDueMs += 10 * (Date.now() - startMs);
-    showChanges(answer, answer.complete ? '' : 'time ran out, or topics are missing');
+    showChanges(answer, answer.complete ? '' : 'the search timed out, or some topics could not be searched');
   } catch (error) {
     if (!signal.aborted) showChanges(null, messageOf(error));
   }
@@ -88,7 +88,7 @@ function showChanges(answer, problem = '') {
   changed = answer;
   const changes = answer?.changes.map((change) => rowOf(change, answer.stepMs)) ?? [];
   const rest = shown?.patterns.map((pattern) => rowOf(pattern, shown?.stepMs ?? 1)) ?? [];
-  const title = problem ? `Changes are unknown: ${problem}` : answer && titleOf(answer);
+  const title = problem ? `Cannot compare with the previous period: ${problem}` : answer && titleOf(answer);
   fill(byId('patterns-changed'), title ? [headingOf(title), ...changes] : []);
   fill(byId('patterns-others'), [headingOf('All messages, the most frequent first'), ...rest]);
   table.hidden = changes.length + rest.length === 0;
@@ -98,10 +98,11 @@ function showChanges(answer, problem = '') {
 function titleOf({ changes, changeCount, compared, hints }) {
   const period = `from ${moment(compared.since)} to ${moment(compared.until)}`;
   if (compared.matches === 0 && deletedBefore(hints) !== undefined)
-    return `Changes are unknown: the lines ${period} may have been deleted`;
-  if (compared.matches === 0) return `All is new, since nothing matches ${period}. Choose a shorter range`;
+    return `Cannot compare with the previous period: the lines ${period} may have been deleted`;
+  if (compared.matches === 0)
+    return `All patterns are new, because nothing matches ${period}. Choose a shorter time range`;
   const first = changeCount > changes.length ? `The first ${changes.length} of ` : '';
-  return `${first}${count(changeCount)} ${changeCount === 1 ? 'change' : 'changes'} against the time ${period}`;
+  return `${first}${count(changeCount)} ${changeCount === 1 ? 'change' : 'changes'} compared with the period ${period}`;
 }
 
 /** @param {SearchPatterns} answer */
@@ -113,7 +114,7 @@ function noteOn(answer) {
       `These are the first ${patterns.length} of ${count(patternCount)} patterns.`,
     !complete && shortfallNote(answer),
     sampled &&
-      'Counts are estimates from a sample, and rare patterns may be missing. Narrow the search for exact ones.',
+      'Counts are estimates from a sample, and rare patterns may be missing. Narrow the search to get exact counts.',
     !exact && !sampled && 'There were too many patterns, so counts may be too low.',
   ]
     .filter(Boolean)

@@ -89,7 +89,8 @@ function apply() {
     return complain(wrong, 'Enter a time such as 2026-01-31 14:02, or an age such as 15m.');
   const fromMs = read(from.value);
   const toMs = read(to.value);
-  if (fromMs !== null && toMs !== null && toMs <= fromMs) return complain(to, 'To must be later than From.');
+  if (fromMs !== null && toMs !== null && toMs <= fromMs)
+    return complain(to, 'The “To” time must be later than the “From” time.');
   go({
     since: fromMs === null ? 'all' : new Date(fromMs).toISOString(),
     until: toMs === null ? '' : new Date(toMs).toISOString(),

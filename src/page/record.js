@@ -68,7 +68,7 @@ async function showRecord() {
   fill(byId('record-facts'), row === null ? [] : facts(row));
   const value = row?.value ?? row?.base64 ?? '';
   const isCut = value.length > SHOWN_CHARACTERS_MAX;
-  if (isCut) say(byId('record-note'), 'Only the beginning is shown. A copy has the whole value.');
+  if (isCut) say(byId('record-note'), 'Only the beginning is shown. “Copy value” copies the whole value.');
   say(byId('record-value'), isCut ? value.slice(0, SHOWN_CHARACTERS_MAX) : (laidOut(row?.value) ?? value));
 }
 

@@ -104,7 +104,7 @@ export class RowSearch {
   #settle(end) {
     const { cursor, follow, partial, searched, total, hints = [] } = end;
     const gap = hints.find(({ code }) => GAPS.includes(code));
-    if (gap || partial) this.missing ||= gap?.detail ?? (coverageOf(hints) || 'time ran out');
+    if (gap || partial) this.missing ||= gap?.detail ?? (coverageOf(hints) || 'it timed out');
     // Only the first answer has hints about the query.
     if (this.#cursor === null)
       this.hints = hints.filter((hint) => !GAPS.includes(hint.code) && !isAboutCoverage(hint));

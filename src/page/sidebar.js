@@ -107,7 +107,9 @@ function showFields() {
   fill(byId('line-fields'), folded.length === 0 ? listed : [...listed, envelopeOf(folded)]);
   say(
     byId('fields-note'),
-    complete ? '' : `Fields of the last ${count(matches)} matches. Their counts cover all.`,
+    complete
+      ? ''
+      : `These fields occur in the last ${count(matches)} matches. Their values are counted over all matches.`,
   );
 }
 

@@ -262,7 +262,7 @@ function noteOn(answer) {
     !complete && shortfallNote(answer),
     distinctError > 0 &&
       `Numbers with ~ are estimates, within ${shareText(distinctError)} of the exact ones.`,
-    percentileError > 0 && `Percentiles are exact to ${(100 * percentileError).toPrecision(1)} %.`,
+    percentileError > 0 && `Percentiles are accurate to within ${(100 * percentileError).toPrecision(1)} %.`,
   ]
     .filter(Boolean)
     .join(' ');

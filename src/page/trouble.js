@@ -161,19 +161,19 @@ function viewOf({ query, example }) {
 
 /** @param {TroubleRow} row */
 function causeOf({ cause, example }) {
-  if (cause === undefined) return element('p', {}, 'The cause was not read in time.');
+  if (cause === undefined) return element('p', {}, 'The search for the cause timed out.');
   const lines = cause.split('\n').map(inOrder);
   const text = element('span', {}, ...lines.map((line) => element('bdi', {}, ...shortenedLine(line))));
   if (example === undefined) return element('a', { title: lines.join('\n') }, text);
   const href = `${addressOf({ ...example, topic: example.topic ?? null })}&context`;
-  const title = `${lines.join('\n')}\n\nShow the lines around it`;
+  const title = `${lines.join('\n')}\n\nShow the surrounding lines`;
   return element('a', { href, title }, text);
 }
 
 /** @param {string} key @param {string} name @param {boolean} isHidden */
 function hideButton(key, name, isHidden) {
   const text = isHidden ? 'Unhide' : 'Hide';
-  const title = isHidden ? '' : 'Hide this kind of trouble of this workload, only in this browser';
+  const title = isHidden ? '' : 'Hide this kind of problem for this workload, in this browser only';
   const button = element(
     'button',
     { type: 'button', className: 'link', title, ariaLabel: `${text} ${name}` },
@@ -231,7 +231,7 @@ function rowOf(row, isHidden) {
   const rolloutOf = (/** @type {number} */ time) =>
     element(
       'span',
-      { className: 'rollout', title: `After the rollout of ${moment(time)}` },
+      { className: 'rollout', title: `After the rollout at ${moment(time)}` },
       `rollout ${shortMoment(time)}`,
     );
   const silenceOf = (/** @type {number} */ time) =>

@@ -22,7 +22,7 @@ function openNoticeOf(open) {
   return element(
     'p',
     { className: 'notice warn' },
-    element('span', {}, "Pods' logs are not protected."),
+    element('span', {}, 'Pod logs are not protected.'),
     element(
       'span',
       { className: 'more' },

@@ -195,13 +195,13 @@ describe('the Logs view on a laptop', () => {
     const page = await open(t, 'topic=dated&since=all&zone=utc', '#levels b');
     await has(page, '#strays button', ['3 earlier', '1 later']);
     await has(page, '#levels :is(b, .quiet)', ['104 matches', '2', '1', '101']);
-    await has(page, '#histogram-step', ['5 s a bar, UTC']);
+    await has(page, '#histogram-step', ['5 s per bar, UTC']);
     assert.equal(await page.locator('#histogram > :has(i)').count(), 20);
     await assertAccessible(page);
     await pressKey(page, 'Show 3 earlier lines');
     await has(page, '#log .message', ['replayed took=5ms', 'no clock took=900ms', 'no clock took=900ms']);
     await page.goto(`${api}/?topic=dated&since=all&zone=utc&stat=max&field=took`);
-    await has(page, '#histogram-step', ['5 s a point, UTC']);
+    await has(page, '#histogram-step', ['5 s per point, UTC']);
     await has(page, '#levels :is(b, .quiet)', ['104 matches', '900 ms']);
     await press(page, 'Show 1 later line');
     await has(page, '#log .message', ['wrong zone took=5ms']);

@@ -81,9 +81,9 @@ describe('the status page', () => {
     assert.equal(await badge.textContent(), 'follower');
     const well = new Set(await colours());
     await logger!.kill();
-    await page.getByText('This logger does not answer.').waitFor();
-    assert.equal(await badge.textContent(), '⚠ away');
-    assert.match(await page.title(), /: away/);
+    await page.getByText('This logger is not responding.').waitFor();
+    assert.equal(await badge.textContent(), '⚠ offline');
+    assert.match(await page.title(), /: offline/);
     const links = page.locator('#others a');
     const others = loggers.others(logger!);
     assert.deepEqual(
@@ -236,8 +236,8 @@ describe('the status page', () => {
       return status?.role === 'leader' ? status : null;
     });
     assert.equal(next.id, target!.id);
-    await page.getByText(`To transfer leadership, open the page of ${target!.id}.`).waitFor();
-    const link = page.getByRole('link', { name: 'Open the leader’s page' });
+    await page.getByText(`To transfer leadership, open the web UI of ${target!.id}.`).waitFor();
+    const link = page.getByRole('link', { name: 'Open the leader’s web UI' });
     assert.equal(await link.getAttribute('href'), `${target!.api}/#cluster`);
     assert.deepEqual(errors, []);
   });
@@ -286,7 +286,10 @@ describe('the status page', () => {
     await other.page.context().close();
 
     await page.getByRole('button', { name: 'Token' }).click();
-    await Promise.all([page.waitForEvent('load'), page.getByRole('button', { name: 'Forget it' }).click()]);
+    await Promise.all([
+      page.waitForEvent('load'),
+      page.getByRole('button', { name: 'Forget token' }).click(),
+    ]);
     await page.getByText('The API needs a token.').first().waitFor();
     assert.equal(await page.evaluate('sessionStorage.length'), 0);
     assert.deepEqual(errors, []);

@@ -257,7 +257,7 @@ describe('what the Logs view says is true', () => {
     await has(page, '#histogram .deleted, #deletion', []);
     await fetch(`${api}/api/v1/topics/evicted/records?below=1`, { method: 'DELETE' });
     await search(page, 'declined');
-    const text = 'Lines of this period may have been deleted. None of the remaining records matches.';
+    const text = 'Lines in this time range may have been deleted. None of the remaining records matches.';
     await has(page, '#log-no-match b:visible', [text]);
     await has(page, '#deletion', ['Lines before 2026-01-31 12:30:00 may have been deleted']);
     const bars = await page.locator('#histogram > div').evaluateAll((all) => all.map((bar) => bar.className));

@@ -146,7 +146,7 @@ describe('what the page says about its state', () => {
     const page = await open(t, `${guarded.apis[0]}/?topic=payroll`, '#token[open]');
     const enter = async (text: string) => {
       await page.getByLabel('Token', { exact: true }).fill(text);
-      await press(page, 'Use it');
+      await press(page, 'Use token');
     };
     const searchAs = async (token: string) => {
       await enter(token);
@@ -183,7 +183,7 @@ describe('what the page says about its state', () => {
     const { page, searchAs } = await openGuarded(t);
     await searchAs(READER);
     await page.locator('#token-open').click();
-    await Promise.all([page.waitForEvent('load'), press(page, 'Forget it')]);
+    await Promise.all([page.waitForEvent('load'), press(page, 'Forget token')]);
     await has(page, '#token-reason', ['The API needs a token.']);
     await assertKeepsNothing(page);
   });

@@ -38,7 +38,9 @@ describe('reads of the status page', () => {
   const others = [record(4), null, {}, { ...record(5), offset: '5' }, { ...record(5), value: 5 }];
   for (const other of others)
     it(`reject anything else instead of the record: ${JSON.stringify(other)}`, async () => {
-      await assert.rejects(read(lines(other)), { message: 'the answer is no record from offset 5 on' });
+      await assert.rejects(read(lines(other)), {
+        message: 'the response is not a record at offset 5 or later',
+      });
     });
 
   it('report the problem that the logger answered', async () => {

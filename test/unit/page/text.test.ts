@@ -13,7 +13,7 @@ describe('the banner after a change of the leader', () => {
   it('says who leads, why, and how long that took', () =>
     assert.equal(
       changeText([known, earlier], 112_400),
-      'Leader changed 12 s ago: logger-0 → logger-1 (connection lost). No leader for 47 ms, writes back after 61 ms.',
+      'Leader changed 12 s ago: logger-0 → logger-1 (connection lost). No leader for 47 ms, writes resumed after 61 ms.',
     ));
 
   it('omits what is not known yet', () => {
@@ -38,7 +38,7 @@ describe('members', () => {
   const cases: [number, number, string][] = [
     [3, 3, 'writes survive one more loss'],
     [2, 3, 'one more loss stops writes'],
-    [1, 3, 'writes are stopped: they need 2'],
+    [1, 3, 'writes are stopped: they need 2 members'],
     [5, 5, 'writes survive 2 more losses'],
     [3, 4, 'one more loss stops writes'],
     [1, 1, 'one more loss stops writes'],
