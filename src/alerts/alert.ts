@@ -198,7 +198,7 @@ export function workloadAlertOf(row: Row, wording: Wording, nowMs: number): Cont
 export function cutAlertOf(description: string, wording: Wording): Content {
   const labels = { alertname: CUT_ALERT, severity: 'warning', sender: wording.sender };
   const texts = {
-    summary: 'The trouble list was cut, so some broken workloads may have no alert',
+    summary: 'The trouble list was truncated, so some broken workloads may have no alert',
     description: clipped(oneLine(description)),
   };
   return contentOf(labels, texts, linkTo({}, wording), wording);

@@ -11,7 +11,7 @@ export function createSenderMetrics(build: Build) {
     searchFailures: counter('alerts_search_failures_total', 'Rounds in which the search failed'),
     whole: gauge(
       'alerts_list_complete',
-      '1 if the last trouble list was complete and was not cut, otherwise 0',
+      '1 if the last trouble list was complete and was not truncated, otherwise 0',
     ),
     searchWorking: gauge(
       'alerts_search_working',

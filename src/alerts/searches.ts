@@ -100,7 +100,8 @@ export class Searches {
     entry.isSuspect = entry.failures > 0 || (this.loggersWork && performance.now() - startMs > SLOW_MS);
     entry.isBusy = false;
     this.#metrics.searchWorking.labels(search.name).set(bit(problem === null));
-    const text = problem === null ? state : `ends no alert: ${problem}`;
+    const text =
+      problem === null ? state : `has no complete result, so its alerts are not resolved: ${problem}`;
     this.#journal.note(`search ${search.name}`, `The search ${search.name} ${text}`);
   }
 }

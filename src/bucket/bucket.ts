@@ -95,7 +95,7 @@ export class Bucket implements OldRecords {
         progress: () => this.#parts.log.tables.atEnd.bucket?.at,
       },
       {
-        name: 'The sweep of the bucket',
+        name: 'Cleaning up the bucket',
         everyMs: POLL_MS,
         work: confirmed(() => this.#sweep()),
         backoffMaxMs: SWEEP_BACKOFF_MAX_MS,
@@ -144,7 +144,7 @@ export class Bucket implements OldRecords {
   async confirm(offset: LogOffset, ends: readonly TopicOffset[]): Promise<void> {
     const pointer = this.#pointer;
     if (this.#repair.pending !== null) throw this.#repair.pending;
-    if (pointer === null) throw unavailable('this logger knows no backup yet');
+    if (pointer === null) throw unavailable('this logger does not know of any backup yet');
     try {
       await this.#repair.confirm(pointer, offset, ends, (request) => this.#reading(request, pointer));
     } catch (error) {
@@ -167,13 +167,13 @@ export class Bucket implements OldRecords {
   }
 
   #reading<T>(read: (pointer: Pointer) => Promise<T>, pointer = this.#pointer): Promise<T> {
-    if (pointer === null) return Promise.reject(unavailable('this logger knows no backup yet'));
+    if (pointer === null) return Promise.reject(unavailable('this logger does not know of any backup yet'));
     const { waitMs } = SILENT_BUCKET;
     const result = read(pointer).catch((error: unknown) => this.#judge(error, pointer));
     return new Promise((resolve, reject) => {
       // The read goes on, so its repetition finds the bytes in the cache.
       const cancel = this.#parts.clock.after(waitMs, () =>
-        reject(unavailable(`${pointer.url} has not answered within ${waitMs} ms`)),
+        reject(unavailable(`${pointer.url} has not responded within ${waitMs} ms`)),
       );
       result.then(resolve, reject).finally(cancel);
     });
@@ -235,7 +235,7 @@ export class Bucket implements OldRecords {
     const state = log.tables.atEnd.bucket;
     if (!state?.backup && !this.#parts.isWanted())
       throw unavailable(
-        'the log takes a bucket once a majority of the members has DLOG_BUCKET_URL, with the same value and endpoint',
+        'backups start once a majority of the members has DLOG_BUCKET_URL, with the same value and endpoint',
       );
     if (state === null || !this.#saver.owns(state)) return await this.#saver.takeFolder();
     // Retention without a bucket deletes records and says nothing. The cleaner is about to record that.

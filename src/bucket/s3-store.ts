@@ -89,7 +89,7 @@ class S3Store implements Store {
     // With a key from KMS, S3 checks the MD5 but does not return it. Any other server that does not return it must show the bytes.
     if (ETag?.includes(md5.toString('hex')) || ServerSideEncryption?.startsWith('aws:kms')) return;
     if (!(await this.get(key))?.equals(bytes))
-      throw unavailable(`cannot write ${this.url}/${key}: the bucket has stored other bytes`);
+      throw unavailable(`cannot write ${this.url}/${key}: the stored object differs from what was sent`);
   }
 
   get(key: string, range?: Range): Promise<Buffer | null> {
@@ -193,7 +193,7 @@ async function collect(body: Readable, maxBytes: number, meter: Meter): Promise<
       silence.restart();
       size += chunk.length;
       meter.bytes('download', chunk.length);
-      if (size > maxBytes) throw new Error(`the answer has more than ${maxBytes} bytes`);
+      if (size > maxBytes) throw new Error(`the response has more than ${maxBytes} bytes`);
       chunks.push(chunk);
     }
   } finally {

@@ -136,7 +136,7 @@ export class Saver {
         if (!(await this.#exists(url, tables.key))) {
           // A successor sweeps what a deposed leader has uploaded.
           await replicated.confirmLeadership();
-          throw unavailable(`${url}/${tables.key} has vanished during the backup`);
+          throw unavailable(`${url}/${tables.key} disappeared during the backup`);
         }
         const keyOf = step.offset >= cut.offset ? backupKey : progressKey;
         backup = { ...head, key: keyOf(state.folder, stamp), epoch: cut.epoch, tables, ...step };
@@ -280,7 +280,7 @@ export class Saver {
       const copied = await readBackup(store, key).catch(() => null);
       if (copied?.key !== backup)
         throw unavailable(
-          `this restored log makes no backup until it has a pin: allow s3:PutObject on ${url}/${key}, or copy ${url}/${backup} there (${messageOf(error)})`,
+          `this restored log cannot be backed up until it has protected its source backup from deletion: allow s3:PutObject on ${url}/${key}, or copy ${url}/${backup} there (${messageOf(error)})`,
         );
     }
     if (!(await this.#exists(url, backup))) throw damaged(store, backup, 'is missing');

@@ -131,7 +131,7 @@ export class Cleaner {
     if (isSmall && totalBytes <= (limitBytes * KEPT_SHARE_MAX) / KEPT_SHARE) return null;
     return new LoggerError(
       'disk-full',
-      `topics with their own retention or compaction keep ${grouped(totalBytes)} bytes, more than half of DLOG_RETENTION_BYTES: raise that, shorten their retention, or delete records`,
+      `topics with their own retention or compaction keep ${grouped(totalBytes)} bytes, more than half of DLOG_RETENTION_BYTES: raise that setting, shorten their retention, or delete records`,
     );
   }
 

@@ -44,7 +44,7 @@ export class PodWatch {
   async #watch(nodeName: string): Promise<void> {
     const onError = (error: unknown): void => {
       const lines = this.pods.isListed ? 'the lines of new pods' : 'all lines';
-      const text = `cannot watch pods in the Kubernetes API, so ${lines} wait, because a pod may have opted out`;
+      const text = `cannot watch pods in the Kubernetes API, so ${lines} are held back, because a pod may have opted out of collection`;
       this.#warn(text, error);
     };
     const selector = `spec.nodeName=${nodeName}`;

@@ -60,7 +60,7 @@ export class ConsulCatalogEntry implements CatalogEntry {
     try {
       await this.#parts.claim.remove();
     } catch (error) {
-      this.#parts.warn(`this logger's entry stays in Consul's catalog: ${messageOf(error)}`);
+      this.#parts.warn(`cannot remove this logger from the Consul catalog: ${messageOf(error)}`);
     }
   }
 
@@ -85,7 +85,10 @@ export class ConsulCatalogEntry implements CatalogEntry {
       return true;
     } catch (error) {
       if (error instanceof IdentityTaken) this.#parts.onTaken(error);
-      else if (!this.#failing) this.#parts.warn(`Consul's catalog entry waits: ${messageOf(error)}`);
+      else if (!this.#failing)
+        this.#parts.warn(
+          `cannot update this logger in the Consul catalog, trying again: ${messageOf(error)}`,
+        );
       this.#failing = true;
       return false;
     }

@@ -201,7 +201,7 @@ const isService = (value: unknown): value is ServiceEntry =>
   isTexts(value.Meta ?? {});
 
 const malformed = (server: ConsulEndpoint, what: string, maybeDone = false): ConsulError =>
-  new ConsulError('malformed', `${server.url}: ${what} in the answer does not have Consul's format`, {
+  new ConsulError('malformed', `${server.url}: ${what} in the response is not in the Consul format`, {
     maybeDone,
   });
 

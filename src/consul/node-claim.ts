@@ -78,7 +78,7 @@ export class NodeClaim {
         return node;
       }
     }
-    throw new ConsulError('rejected', `the Consul node ${this.node} is being written by others`);
+    throw new ConsulError('rejected', `the Consul node ${this.node} is being changed by another client`);
   }
 
   /** True if the node is ours already, false if it may be claimed. */
@@ -86,13 +86,13 @@ export class NodeClaim {
     const found = standing(node, this.#parts.own, this.#claimed);
     if (found.kind === 'foreign') {
       throw this.#taken(
-        `the Consul node ${this.node} belongs to something else than this logger: give the logger another id or cluster name`,
+        `the Consul node ${this.node} does not belong to this logger: give the logger another id or cluster name`,
       );
     }
     if (found.kind === 'contested' && (await this.#parts.answersAs(found.other))) {
       const { id, cluster, uid, api } = found.other;
       throw this.#taken(
-        `another logger with the id ${id} lives in cluster ${cluster} at ${api} (data directory ${uid}): give one of them another id`,
+        `another logger with the id ${id} is running in cluster ${cluster} at ${api} (data directory ${uid}): give one of them another id`,
       );
     }
     return found.kind === 'ours';

@@ -26,7 +26,7 @@ const HTTP_NOT_FOUND = 404;
 const NOT_CHECKED =
   /deadline exceeded|time(d )?out|context canceled|dial tcp|connection (refused|reset)|\bEOF\b|error on the server|internal (server )?error|unable to handle|unavailable|too many requests|not initialized|fetching keys/i;
 const NO_RIGHT =
-  "the loggers' ServiceAccount needs the RBAC rule {apiGroups: [''], resources: [namespaces], verbs: [get, list]}, to hide the lines of a namespace's predecessor";
+  "the loggers' ServiceAccount needs the RBAC rule {apiGroups: [''], resources: [namespaces], verbs: [get, list]}, to hide the logs of a deleted namespace from a new one with the same name";
 
 export interface ConnectedReviewer extends Reviewer {
   /** That of the loggers. */
@@ -123,7 +123,7 @@ export async function connectReviewer(
         yield* items.flatMap(bindingsIn);
     },
     close() {
-      closed.abort(new Error('the logger stops'));
+      closed.abort(new Error('the logger is shutting down'));
       return api.close();
     },
   };

@@ -80,7 +80,9 @@ export function watchFitness(parts: FitnessParts, signal: AbortSignal, repeat = 
   ];
   for (const check of checks) {
     const onRefused = (error: unknown): void =>
-      parts.out.warn(`Leadership stays with ${check.text()}: ${messageOf(error)}`);
+      parts.out.warn(
+        `Cannot transfer leadership, although this logger has ${check.text()}: ${messageOf(error)}`,
+      );
     repeat(check.everyMs, handOver(check, parts), onRefused, signal);
   }
 }

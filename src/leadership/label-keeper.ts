@@ -273,7 +273,7 @@ export class PodLabelKeeper implements LabelKeeper {
     const pods = await api.pods(signal);
     this.#lastRead = { pods, atMs };
     if (!pods.some((pod) => pod.name === podName))
-      throw new Error(`the selector does not match the own pod ${podName}`);
+      throw new Error(`the selector does not match this logger's pod ${podName}`);
     return pods;
   }
 

@@ -25,14 +25,14 @@ const PATCH_RESULTS = ['ok', 'conflict', 'error'];
 export type LeadershipMetrics = ReturnType<typeof leadershipMetrics>;
 
 export const leadershipMetrics = ({ counter, histogram }: Instruments) => ({
-  leaderChanges: counter('leader_changes_total', 'Changes of the leader that this logger knows'),
+  leaderChanges: counter('leader_changes_total', 'Leader changes that this logger has seen'),
   elections: beginAtZero(
     counter('elections_total', 'Elections won by this logger, by the reason for the change', ['reason']),
     LEADERSHIP_REASONS,
   ),
   writeInterruption: histogram(
     'write_interruption_seconds',
-    'How long no append could be committed before this logger led; without its start',
+    'How long no append could be committed before this logger became the leader; elections after its own start are not counted',
     [],
     SLOW_SECONDS,
   ),

@@ -18,7 +18,7 @@ export const ROUTE_OBSTACLES = {
   terminating: 'its pod is being deleted',
   unready: 'Kubernetes has marked its pod as not ready',
   starting: 'its pod is not ready yet',
-  'label-refused': 'its pod may not be labelled',
+  'label-refused': 'it is not permitted to label its pod',
   'api-unreachable': 'it cannot reach the API server to label its pod',
   unlabelled: 'its pod does not have the label yet',
   'no-endpoint': "its pod is ready and labelled, but the Service's EndpointSlices do not list it",

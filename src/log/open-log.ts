@@ -179,7 +179,9 @@ async function assertPromised({ epochs, mark }: RecoveredLog, { value }: Identit
   const epoch = lastEpoch(epochs);
   if (epoch <= value.promisedEpoch) return;
   await mark.close();
-  throw new LogDamagedError(`the log is of epoch ${epoch}, the last promise of ${value.promisedEpoch}`);
+  throw new LogDamagedError(
+    `the log has epoch ${epoch}, but the last promised epoch is ${value.promisedEpoch}`,
+  );
 }
 
 /**

@@ -80,7 +80,7 @@ export function unquarantine(options: Stopped & { readonly id: string }): Promis
     const uid = memberUid(state, id);
     if (hasLog && state.value.members.some((member) => member.uid === state.uid))
       throw new Error(
-        'this logger is a member again with its new log, which the others rely on: start it as it is',
+        'this logger is a member again with its new log, which the other members rely on: start it without restoring the quarantined log',
       );
     const log = await intactLog(disk, directory, folder);
     const move = async (from: string, to: string): Promise<void> => {

@@ -100,7 +100,7 @@ async function reviewsOf(
     sameNamespaces: config.sameNamespaces.split(',').filter(Boolean),
     now: realClock.now,
     onFailure: (reason) =>
-      warnings.warn('', { event: 'review-failed', reason }, 'Kubernetes cannot be asked about access'),
+      warnings.warn('', { event: 'review-failed', reason }, 'Cannot check access with the Kubernetes API'),
     isUsers: (name) => topics.find({ name })?.settings.isAudit === false,
     lastWriteMs: (name) => topics.find({ name })?.partitions[0]?.lastLogMs ?? 0,
     topics() {
@@ -149,8 +149,8 @@ export function openingsOf(config: LoggerConfig, topics: readonly string[]): Ope
     [
       config.printRecords && !isClosed,
       'output',
-      "anyone who may read the loggers' own output",
-      'see lines of all namespaces',
+      'anyone who can read the output of the loggers',
+      'see log lines from all namespaces',
     ],
   ];
   return all.filter(([isOpen]) => isOpen).map(([, what, to, allows]) => ({ what, to, allows }));

@@ -28,7 +28,8 @@ export function auditOf(
   const appendHere = async (partition: number, lines: readonly string[]): Promise<void> => {
     const topic = auditTopicIn(opened.log);
     const place = topic?.partitions[partition] ?? topic?.partitions.at(-1);
-    if (!topic || !place) throw new LoggerError('unknown-topic', `${AUDIT_TOPIC} is not the audit's topic`);
+    if (!topic || !place)
+      throw new LoggerError('unknown-topic', `${AUDIT_TOPIC} is not the topic of the audit log`);
     const records = lines.map((line) => ({ value: Buffer.from(line) }));
     const bytes = encodeBatch(records, { timestampMs: 0, producer: null });
     await appends.appendBatch({ bytes, count: lines.length, producer: null }, place.number, topic.settings);

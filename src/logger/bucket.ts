@@ -71,7 +71,7 @@ export function keepBucket(
     if (url === undefined) return null;
     const remedy =
       config.bucketUrl === BUCKET_OFF
-        ? `the log leaves it only when DLOG_BUCKET_URL is ${BUCKET_OFF} on all members`
+        ? `the log stops using that bucket only when DLOG_BUCKET_URL is ${BUCKET_OFF} on all members`
         : 'set DLOG_BUCKET_URL';
     const unset = `${config.id} has no bucket, but the log is saved in ${url}: ${remedy}`;
     const ageMs = bucket?.backupAgeMs ?? null;
@@ -143,7 +143,7 @@ function checksOf(status: () => BucketStatus | null, { id, bucketBackupMs }: Log
         // A bucket that has never worked is set up wrongly, and whoever has just started the logger should see that.
         if (failingSinceMs === null || (hasWorked && realClock.now() - failingSinceMs < PROBLEM_MS))
           return null;
-        return `${id} cannot use the bucket, so the volumes keep what is not saved: ${problem}`;
+        return `${id} cannot use the bucket, so records without a backup stay on the volumes: ${problem}`;
       },
     },
     {
@@ -154,7 +154,7 @@ function checksOf(status: () => BucketStatus | null, { id, bucketBackupMs }: Log
       find() {
         const ageMs = status()?.backupAgeMs ?? 0;
         if (ageMs <= Math.max(OLD_BACKUPS * bucketBackupMs, OLD_MIN_MS)) return null;
-        return `Records of the last ${Math.round(ageMs / 1000)} s are not in the bucket`;
+        return `Records of the last ${Math.round(ageMs / 1000)} s are not backed up to the bucket yet`;
       },
     },
     { code: 'bucket-damaged', runbook: 'bucket-damaged.md', find: () => status()?.damage ?? null },

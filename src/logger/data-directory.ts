@@ -66,20 +66,20 @@ function report({ log, state, recovered }: DataDirectory, directory: string, out
   if (quarantine)
     out.error(
       { event: 'quarantine', ...quarantine },
-      `The log cannot be trusted (${quarantine.reason}): it was moved to quarantine, and this logger starts as the new member ${log.uid}`,
+      `The stored log is damaged (${quarantine.reason}). It was moved to quarantine, and this logger starts as the new member ${log.uid}`,
     );
   if (oddTail !== null)
     out.warn(
       { event: 'uncertain' },
-      `Recovery truncated ${tornBytes} bytes of an odd tail (${oddTail}). They may have held acknowledged records, which only other members can bring back`,
+      `Recovery truncated ${tornBytes} bytes of unexpected data at the end of the log (${oddTail}). They may have held acknowledged records, which only other members can restore`,
     );
   else if (state.value.uncertain)
     out.warn(
       { event: 'uncertain' },
-      'This log may lack what it acknowledged, until it has caught up with a leader',
+      'This logger may be missing records that it acknowledged, until it has caught up with a leader',
     );
   if (oddTail === null && (tornBytes > 0 || droppedEpochs > 0))
     out.warn(
-      `Recovery truncated ${tornBytes} bytes that were never acknowledged, and ${droppedEpochs} epoch starts beyond the end`,
+      `Recovery truncated ${tornBytes} bytes that were never acknowledged, and dropped ${droppedEpochs} epochs that started after the end of the log`,
     );
 }

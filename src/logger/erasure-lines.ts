@@ -39,7 +39,7 @@ function checked(log: DurableLog, defaultId: string, given: readonly PartitionLi
       if (one.number !== DEFAULT_TOPIC && log.tables.committed.numbered(one.number)?.name !== topic)
         throw invalid(`${topicId} is not the id of ${topic}`);
       if (one.settings.isAudit)
-        throw new LoggerError('forbidden', `${topic} holds the audit, which cannot be erased`);
+        throw new LoggerError('forbidden', `${topic} holds the audit log, which cannot be erased`);
       if (one.settings.otlpFormat !== 'line')
         throw invalid(
           `${topic} does not hold collected log lines: erase it up to an offset, append a tombstone, or delete the topic`,
@@ -49,7 +49,7 @@ function checked(log: DurableLog, defaultId: string, given: readonly PartitionLi
       if (beyond !== undefined)
         throw new LoggerError(
           'offset-out-of-range',
-          `${topic} has no offset ${beyond}: its next one is ${commit}`,
+          `${topic} has no offset ${beyond}: its next offset is ${commit}`,
         );
     }
     add(lists, topic, id, offsets);

@@ -50,7 +50,7 @@ export async function requestFor(
     .partitions()
     .filter((one) => (committed.numbered(one.number)?.name ?? defaultTopic) === name);
   if (stored[0]?.settings.isAudit)
-    throw new LoggerError('forbidden', `${name} holds the audit, which cannot be erased`);
+    throw new LoggerError('forbidden', `${name} holds the audit log, which cannot be erased`);
   const named = namedSpan(log, name, stored, scope);
   const earlierSpans = earlier ? spansOf(earlier) : {};
   const budget = { leftBytes: SCANNED_MAX_BYTES };
@@ -89,11 +89,11 @@ export async function requestFor(
   };
   if (trimmed.length + compacted.length + topic.deleted.length === 0 && topic.at === 0)
     throw stored.length === 0
-      ? new LoggerError(
-          'unknown-topic',
-          `there is no topic ${name}, and the log remembers no deletion of one`,
-        )
-      : new LoggerError('nothing-to-erase', `the log remembers no trim or tombstone in ${name}`);
+      ? new LoggerError('unknown-topic', `there is no topic ${name}, and no record that it was deleted`)
+      : new LoggerError(
+          'nothing-to-erase',
+          `there is nothing to erase: no trim or tombstone is recorded for ${name}`,
+        );
   return { topic, partitions, isNew: earlier === undefined || coverageOf(topic) !== coverageOf(earlier) };
 }
 
@@ -117,13 +117,16 @@ function namedSpan(
   const { partition, through } = scope;
   if (through === undefined) {
     if ((partition ?? scope.from) === undefined) return null;
-    throw new LoggerError('invalid-request', 'partition and from need through');
+    throw new LoggerError(
+      'invalid-request',
+      'the parameters "partition" and "from" require "through", the last offset to erase',
+    );
   }
   if (stored.length === 0) throw new LoggerError('unknown-topic', `there is no topic ${name}`);
   if (partition === undefined && stored.length > 1)
     throw new LoggerError(
       'invalid-request',
-      `${name} has ${stored.length} partitions: name the one with offset ${through}`,
+      `${name} has ${stored.length} partitions: specify the partition that has offset ${through}`,
     );
   const one = stored[partition ?? 0];
   if (one === undefined) throw new LoggerError('unknown-partition', `${name} has no partition ${partition}`);
@@ -132,7 +135,7 @@ function namedSpan(
   if (through >= commit)
     throw new LoggerError(
       'offset-out-of-range',
-      `${name} has no offset ${through}: its next one is ${commit}`,
+      `${name} has no offset ${through}: its next offset is ${commit}`,
     );
   if (through >= first && !one.settings.deletes)
     throw new LoggerError(
@@ -144,7 +147,7 @@ function namedSpan(
   if (from > fromMax)
     throw new LoggerError(
       'invalid-request',
-      `from can be ${fromMax} at most: a partition loses its oldest records first`,
+      `the parameter "from" can be at most ${fromMax}, because the oldest records of a partition are erased first`,
     );
   return { from, to: through + 1 };
 }

@@ -54,7 +54,7 @@ export const kafkaWarnings = (config: LoggerConfig): string[] =>
     .filter(([, template]) => /^(0\.0\.0\.0|\[?[0:]+\]?):[^:]+$/.test(template))
     .map(
       ([variable, template]) =>
-        `${variable} is ${template}: clients are sent to this address, and reach it only from this machine. Name a host; DLOG_API_HOST is where the logger listens`,
+        `${variable} is ${template}: clients are sent to this address, but can reach it only from this machine. Use a host name instead. The address to listen on is set by DLOG_API_HOST`,
     );
 
 /** Null if no port is set. `peer` is the address of the replication listener. */

@@ -100,7 +100,7 @@ async function apiAuthorities(
   if (file === null) return null;
   return followSetting((last: string | null) => readAuthorities(file, last), {
     variable: 'DLOG_API_TLS_CA_FILE',
-    what: 'The authorities of the API',
+    what: 'The certificate authorities of the API',
     log: out,
     onFailure: watching('api', out, metrics).onFailure,
   });
@@ -144,7 +144,7 @@ const watching = (use: Use, out: PinoLogger, { tlsExpiry, tlsReloadFailures }: P
     if (expiresMs < Date.now())
       out.error(
         { use },
-        `A certificate has expired on ${new Date(expiresMs).toISOString()}: others will refuse it`,
+        `A certificate expired on ${new Date(expiresMs).toISOString()}: clients and other loggers will refuse it`,
       );
   },
   onFailure(): void {

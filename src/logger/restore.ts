@@ -53,11 +53,11 @@ export function followBackup(
 ): Config['seed'] {
   const isNew = (): boolean => log.epochs.length === 0;
   if (!isNew() || (from === '' && !config.autoRestore)) return undefined;
-  let seed: ReturnType<NonNullable<Config['seed']>> = `${from || url} has not answered yet`;
+  let seed: ReturnType<NonNullable<Config['seed']>> = `${from || url} has not responded yet`;
   const announce = (found: Found | null): void => {
     const chosen = found
-      ? `begins with ${found.url}/${found.backup.key}`
-      : `begins empty: ${url} has no backup of it`;
+      ? `will restore the backup ${found.url}/${found.backup.key}`
+      : `will start empty: ${url} has no backup of it`;
     out.info({ event: 'restore' }, `If the cluster ${config.cluster} has no log, it ${chosen}`);
     if (found?.damage)
       out.warn({ event: 'restore' }, `A newer backup cannot be restored: ${found.damage.message}`);
@@ -84,7 +84,10 @@ export function followBackup(
     runbook: 'restore.md',
     afterMs: BLOCKED_MS,
     namesCause: true,
-    find: () => (isNew() && typeof seed === 'string' ? `No log can begin: ${seed}` : null),
+    find: () =>
+      isNew() && typeof seed === 'string'
+        ? `The cluster cannot start, because its restore is blocked: ${seed}`
+        : null,
   });
   return () => seed;
 }
@@ -125,7 +128,7 @@ export function otherLogsCheck(
           });
       }
       if (others.length === 0) return null;
-      return `This log does not continue another one with its cluster's name: ${others.map(code.described).join(', ')}`;
+      return `The bucket has backups of another log with the same cluster name, which this cluster did not restore: ${others.map(code.described).join(', ')}`;
     },
   };
 }

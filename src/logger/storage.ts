@@ -175,10 +175,10 @@ export class Storage {
     const names = (Object.keys(VARIABLES) as (keyof Retention)[]).slice(0, hasBucket ? undefined : 2);
     const text = names
       .filter((name) => agreed[name] !== own[name])
-      .map((name) => `${VARIABLES[name]} is ${own[name]} here, but ${agreed[name]} is in force`)
+      .map((name) => `${VARIABLES[name]} is ${own[name]} here, but ${agreed[name]} is in effect`)
       .join('; ');
     if (text !== '' && text !== this.#explained)
-      report('warn', `${text}: a limit counts once a majority of the members has it`);
+      report('warn', `${text}: a limit takes effect once a majority of the members has it`);
     this.#explained = text;
   }
 

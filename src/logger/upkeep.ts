@@ -42,7 +42,7 @@ export function keepUp(
     async () => {
       capacityBytes = await opened.log.measureCapacity();
     },
-    logged('error', 'Free space was not measured'),
+    logged('error', 'Cannot measure the free disk space'),
     signal,
   );
   const limitToFollowers = (): void => opened.log.limitToFollowers(reports.followersCapacityBytes);
@@ -53,11 +53,15 @@ export function keepUp(
       routing.update(service.cluster.ready().ok);
       reports.send(health.warnings, capacityBytes, routing.report());
     },
-    logged('error', 'Nothing was reported to the others'),
+    logged('error', 'Cannot send the status report to the other loggers'),
     signal,
   );
   everySecond(() => history.save(), logged('warn', 'The leadership history was not saved'), signal);
-  everySecond(checkHealth(context, service, replicated), logged('error', 'Health was not checked'), signal);
+  everySecond(
+    checkHealth(context, service, replicated),
+    logged('error', 'Cannot run the health checks'),
+    signal,
+  );
   replicated.onRole(() => routing.update(service.cluster.ready().ok));
   if (api !== null)
     void watchRoute({ api, routing, clock: realClock, resyncMs: config.labelResyncMs }, signal);

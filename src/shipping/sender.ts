@@ -106,7 +106,8 @@ export class Sender {
         firstFailureMs ??= performance.now();
         if (performance.now() - firstFailureMs >= DOWN_AFTER_MS) metrics.countFailed(topic, request.count);
         // One failure is usual: a failover, or an idle connection that the other side has just closed.
-        if (failures > 1) warnings.warn(topic, { topic }, `the lines wait: ${this.#problemOf(error)}`);
+        if (failures > 1)
+          warnings.warn(topic, { topic }, `cannot send log lines, trying again: ${this.#problemOf(error)}`);
         await pause(backoffMs(failures, BACKOFF), signal);
         signal.throwIfAborted();
       }

@@ -200,7 +200,7 @@ describe('the built-in collector', () => {
     );
     for (const name of ['secret', 'web']) await node.write(name, [`of ${name}`]);
     const collector = await node.collector({ environment: { KUBECONFIG } });
-    await collector.says(/HTTP 503.*all lines wait, because a pod may have opted out/);
+    await collector.says(/HTTP 503.*all lines are held back, because a pod may have opted out/);
     isDown = false;
     await node.storedUpTo('of web');
     api.compact(() => api.put('pods', pod('shop/job', [], { owner: 'Job/backup', metadata: { uid: '0a' } })));

@@ -211,7 +211,7 @@ test('a rollback and a second upgrade lose no line, also of the built-in queue',
   await node.stop();
   await node.start('builtin', { isCutOff: true });
   files.write('shop_job', numbered('job', 0, 100));
-  await eventually('the lines wait', () => node.output().includes('the lines wait'), WAIT_MS);
+  await eventually('the lines wait', () => node.output().includes('cannot send log lines'), WAIT_MS);
   await node.stop();
   files.delete('shop_job');
 

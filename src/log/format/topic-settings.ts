@@ -113,7 +113,7 @@ const POLICIES: Values = {
 };
 const REPLICAS: Values = {
   type: 'list',
-  expected: '*, or pairs of partition:broker with commas',
+  expected: '*, or partition:broker pairs separated by commas',
   parse: (text) => (/^(\*|\d+:\d+(,\s*\d+:\d+)*)?$/.test(text) ? text : null),
 };
 const VERSION: Values = {
@@ -129,7 +129,7 @@ const TOPIC: Values = {
 };
 const TOPICS: Values = {
   type: 'list',
-  expected: 'names of topics with commas, of up to 1,000 characters',
+  expected: 'topic names separated by commas, of up to 1,000 characters',
   lengthMax: 1000,
   parse: (text) => (text === '' || text.split(',').every((name) => TOPIC_NAME.test(name)) ? text : null),
 };
@@ -219,7 +219,7 @@ export const SETTINGS: ReadonlyMap<string, SettingKind> = new Map(
     'segment.jitter.ms': kept(long(0n), '0'),
     'segment.ms': kept(long(1n), String(7 * DAY_MS)),
 
-    'remote.storage.enable': only(BOOLEAN, 'false', 'a topic does not choose its storage'),
+    'remote.storage.enable': only(BOOLEAN, 'false', 'storage cannot be configured per topic'),
     'unclean.leader.election.enable': only(
       BOOLEAN,
       'false',
@@ -249,7 +249,7 @@ function checked(name: string, text: string | null, bounds?: SettingBounds): str
   const refusal = (detail: string): LoggerError =>
     new LoggerError('invalid-setting', detail, { extra: { setting } });
   const kind = SETTINGS.get(name);
-  if (kind === undefined) throw refusal(`${JSON.stringify(setting)} is no setting of a topic`);
+  if (kind === undefined) throw refusal(`${JSON.stringify(setting)} is not a topic setting`);
   if (text === null) return null;
   const value = text.length > (kind.lengthMax ?? VALUE_LENGTH_MAX) ? null : kind.parse(text.trim());
   if (value === null)

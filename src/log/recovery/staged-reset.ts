@@ -75,7 +75,7 @@ export async function resumeReset(
     checkRequest(request, decodeSnapshot(request.snapshot), 0);
   } catch (error) {
     if (!(error instanceof RefusedError)) throw error;
-    throw new LogDamagedError(`the staged reset is none that was asked for: ${error.message}`);
+    throw new LogDamagedError(`the staged reset is invalid: ${error.message}`);
   }
   await replaceLog(disk, directory, request, saveMark);
   return true;

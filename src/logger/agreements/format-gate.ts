@@ -34,10 +34,10 @@ export class FormatGate {
       const maxFormat = notes.value.maxFormats.get(id) ?? level;
       // A logger is locked out already if it cannot read the log, or what this version writes. Its note may also be from before an upgrade.
       if (maxFormat >= level || maxFormat < Math.max(log.format, FORMAT_MIN)) continue;
-      const needs = `this needs format ${level}, but ${id}`;
+      const needs = `this operation needs log format ${level}, but ${id}`;
       return connected().includes(id)
         ? `${needs} runs a version that reads only up to ${maxFormat}: upgrade it`
-        : `${needs} read only up to ${maxFormat} when it was last connected: start it with this version, or remove it from the members`;
+        : `${needs} could read only up to ${maxFormat} when it was last connected: start it with this version, or remove it from the members`;
     }
     return null;
   }

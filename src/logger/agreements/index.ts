@@ -43,7 +43,7 @@ export async function agree(parts: AgreementParts, stack: AsyncDisposableStack):
   const { id, cluster } = config;
   const setting = config.kafkaTopic || cluster;
   const notes = await PeerNotes.load(config.dataDir, (error) =>
-    out.warn(`What the other loggers said was not saved: ${messageOf(error)}`),
+    out.warn(`Cannot save the settings that the other loggers reported: ${messageOf(error)}`),
   );
   const members = (): string[] => replicated.members.map((member) => member.id);
   const format = new FormatGate({ log, notes, members, connected: () => transport.connectedIds() });

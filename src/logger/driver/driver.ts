@@ -214,7 +214,7 @@ export class ReplicationDriver implements ReplicatedLog {
 
   giveUp(named: string): void {
     const offsets = requireInDoubt(this.state, named);
-    this.#options.onNote?.(`An operator gives up the offsets ${named} of the log, which are in doubt`);
+    this.#options.onNote?.(`An operator has given up the offsets ${named} of the log, which were in doubt`);
     this.#dispatch({ type: 'give-up', offsets });
   }
 

@@ -181,7 +181,7 @@ export class LogTime {
     this.#options.note(
       isWrong
         ? `This machine's clock is ${seconds} s ${aheadMs > 0 ? 'ahead of' : 'behind'} the time that the members agree on`
-        : "This machine's clock agrees with the members' again",
+        : "This machine's clock agrees with the other members again",
     );
   }
 }

@@ -59,7 +59,7 @@ export const clusterChecks = ({ status, isAssembling }: ClusterFacts): Check[] =
       const { role, members, toleratedLosses } = status();
       const absent = members.filter(({ end }) => end === null).map(({ id }) => id);
       if (role !== 'leader' || toleratedLosses !== 0 || absent.length === 0) return null;
-      return `One more loss stops writes; not taking part: ${absent.sort().join(', ')}`;
+      return `Writes will stop if one more logger fails. These members are not replicating: ${absent.sort().join(', ')}`;
     },
   },
   {
@@ -69,7 +69,7 @@ export const clusterChecks = ({ status, isAssembling }: ClusterFacts): Check[] =
     find() {
       const { id, consul } = status();
       if (consul.reachable || isAssembling()) return null;
-      return `${id} cannot reach Consul, so it cannot take over: ${consul.error ?? 'no answer'}`;
+      return `${id} cannot reach Consul, so it cannot become the leader: ${consul.error ?? 'no response'}`;
     },
   },
 ];
@@ -117,9 +117,9 @@ export function crowdingText(criticalNodes: readonly CriticalNode[]): string | n
   const sentences = avoidable.map(({ node, component, pods, podToDelete }) => {
     const risk =
       component === 'logger'
-        ? 'loggers, so its loss stops writes'
-        : 'Consul servers, so its loss stops failovers';
-    return `Node ${node} holds ${pods.length} ${risk}: once another node is schedulable, delete the pod ${podToDelete}`;
+        ? 'loggers, so writes stop if it fails'
+        : 'Consul servers, so no new leader can be elected if it fails';
+    return `Node ${node} holds ${pods.length} ${risk}. Once another node is schedulable, delete the pod ${podToDelete}`;
   });
   return sentences.length === 0 ? null : sentences.join('. ');
 }
@@ -166,8 +166,8 @@ export const volumeChecks = (facts: VolumeFacts): Check[] => [
     async find() {
       const [first, ...more] = await facts.quarantines();
       if (first === undefined) return null;
-      const others = more.length === 0 ? '' : ` and ${more.length} more`;
-      return `A log of ${facts.id} could not be trusted, and is set aside in ${first}${others}`;
+      const others = more.length === 0 ? '' : ` (and ${more.length} more)`;
+      return `${facts.id} found its stored log damaged, and moved it to ${first}${others}. Delete that folder once all members are in sync, unless it has the only copy of the records`;
     },
   },
 ];
@@ -196,7 +196,7 @@ export const shortageCheck = (topics: Pick<Topics, 'shortage' | 'all'>): Check =
   runbook: 'too-many-topics.md',
   find() {
     const shortage = namespaceShortageOf(topics);
-    return shortage && `New namespaces get no topic, so their teams cannot read their lines: ${shortage}`;
+    return shortage && `New namespaces get no topic, so their teams cannot read their logs: ${shortage}`;
   },
 });
 
@@ -205,7 +205,7 @@ export const budgetsCheck = (problem: () => string | null): Check => ({
   runbook: 'kept-limit.md',
   find() {
     const text = problem();
-    return text && `Topics may keep less than their budgets say: ${text}`;
+    return text && `Topics may keep less data than their budgets allow: ${text}`;
   },
 });
 
@@ -218,7 +218,7 @@ export const keptCheck = (cleaner: {
     const { keptBytes, keptLimitBytes } = cleaner.figures;
     if (keptBytes <= (1 - FILLING_FREE_SHARE) * keptLimitBytes) return null;
     const effect = keptBytes > keptLimitBytes ? 'are refused' : 'will soon be refused';
-    return `Topics with their own retention or compaction keep ${grouped(keptBytes)} bytes of at most ${grouped(Math.floor(keptLimitBytes))}, so appends to them ${effect}`;
+    return `Topics with their own retention or compaction keep ${grouped(keptBytes)} bytes, and their limit is ${grouped(Math.floor(keptLimitBytes))}, so appends to them ${effect}`;
   },
 });
 

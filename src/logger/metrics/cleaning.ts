@@ -55,7 +55,7 @@ export function budgetMetrics({ read, readEach }: Instruments, { topics, cluster
   const gauge = (name: string, help: string, read: (usage: TopicUsage) => number | null): void => {
     readEach(
       name,
-      `On the leader, for the 1,024 topics in budgets that were appended to last: ${help}`,
+      `On the leader, for the 1,024 most recently written topics that count towards a budget: ${help}`,
       ['topic'],
       async () => {
         if (!cluster.leadership().leading) return [];

@@ -199,7 +199,7 @@ function groupGauges({ readEach }: Instruments, { groups }: GaugedParts): void {
   };
   readEach(
     'group_lag_records',
-    `Records of a topic that a consumer group has still to read; only on the leader, only the ${LAGS_MAX} highest, and not for abandoned groups`,
+    `Records of a topic that a consumer group has not read yet; only on the leader, only the ${LAGS_MAX} highest, and not for abandoned groups`,
     ['group', 'topic'],
     async () => (await highestLags()).map(({ group, topic, lag }) => [group, topic, lag] as const),
   );
@@ -218,7 +218,7 @@ function groupGauges({ readEach }: Instruments, { groups }: GaugedParts): void {
 }
 
 function logGauges({ read, readEach }: Instruments, { log, replicated, disk, nowMs }: GaugedParts): void {
-  read('log_first_offset', 'Log position of the first record that is kept', () => log.first);
+  read('log_first_offset', 'Log position of the oldest retained record', () => log.first);
   read('log_commit_offset', 'Records below this log position are committed', () => replicated.commit);
   read('log_end_offset', 'Log position after the last record', () => log.end);
   read('log_synced_offset', 'Records below this log position are on disk', () => log.syncedEnd);

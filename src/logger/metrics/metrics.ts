@@ -187,7 +187,7 @@ export const kubernetesHooks = (metrics: Metrics, out: PinoLogger): KubernetesHo
   },
   onMembersError(error) {
     if (error === null) out.info('The StatefulSet can be read again');
-    else out.warn(`Cannot read how many members the StatefulSet wants: ${error}`);
+    else out.warn(`Cannot read the number of replicas of the StatefulSet: ${error}`);
   },
 });
 

@@ -41,7 +41,11 @@ export function watchStalls(instruments: Instruments, arbiters: Arbiters, out: P
   arbiters.onEviction = (eviction) => {
     evictions.labels(eviction.resource).inc();
     const fields = { event: 'stalled-client', ...eviction };
-    log.warn(eviction.resource, fields, 'A stalled client was evicted, because others needed what it held');
+    log.warn(
+      eviction.resource,
+      fields,
+      'A stalled client was disconnected, because other clients needed its memory or request slot',
+    );
   };
   arbiters.onSilentBucket = () => {
     silences.inc();

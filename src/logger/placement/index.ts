@@ -66,7 +66,8 @@ export function keepPlacement(
     wallMs: realClock.wall,
   });
   // The label keeper warns when the API server fails.
-  const onError = (error: unknown): void => out.debug(`The pods' nodes are unknown: ${messageOf(error)}`);
+  const onError = (error: unknown): void =>
+    out.debug(`Cannot find out which nodes run the pods: ${messageOf(error)}`);
   every(LOOK_EVERY_MS, () => keeper.look(), onError, signal);
   health.add(placementCheck(() => (leads() ? keeper.criticalNodes : [])));
   const findRisks = async (): Promise<Risk[]> => {

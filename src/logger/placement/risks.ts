@@ -52,15 +52,17 @@ export function consulRisks(pods: readonly V1Pod[], views: readonly ServerView[]
 export function quorumRisks(views: readonly ServerView[]): Risk[] {
   const answers = views.flatMap(({ raft }) => raft ?? []);
   if (answers.length === 0 || answers.some(({ hasLeader }) => hasLeader)) return [];
-  const message = `Consul has no quorum, so no logger can take over: ${answers.length} of ${views.length} servers answered, and none has a leader`;
+  const message = `Consul has no quorum, so no new leader can be elected: ${answers.length} of ${views.length} servers responded, and none has a leader`;
   return [{ message, runbook: CONSUL_SERVERS }];
 }
 
 function serverProblem({ url, raft }: ServerView, podCount: number): string | null {
-  if (raft === null) return `the Consul server ${url} does not answer`;
+  if (raft === null) return `the Consul server ${url} is not responding`;
   if (!raft.hasLeader) return `the Consul server ${url} has no leader`;
   // A server whose volume was replaced counts towards the quorum until Consul removes it.
-  return raft.peers === podCount ? null : `Consul's Raft has ${raft.peers} servers, but ${podCount} pods`;
+  return raft.peers === podCount
+    ? null
+    : `Consul lists ${raft.peers} servers as Raft peers, but has ${podCount} pods`;
 }
 
 /** Null if the pod is up. `runbook` is for causes without a page of their own. */
@@ -70,7 +72,7 @@ function podRisk(pod: V1Pod, runbook: string, wallMs: number): Risk | null {
   const node = pod.spec?.nodeName;
   const deletion = pod.metadata?.deletionTimestamp;
   if (deletion && node && ageMs(deletion) > REMOVAL_MS)
-    return risk(`stays Terminating, so its node ${node} may be lost`, LOST_NODE);
+    return risk(`is stuck in Terminating, so its node ${node} may be lost`, LOST_NODE);
   if (deletion) return risk('is stopping');
   const ready = conditionOf(pod, 'Ready');
   if (ready?.status === 'True') return null;
@@ -80,7 +82,7 @@ function podRisk(pod: V1Pod, runbook: string, wallMs: number): Risk | null {
     // The scheduler says the same of a volume on a cordoned node as of one that is gone.
     return ABOUT_VOLUME.test(reason)
       ? risk(`cannot get its volume (${reason}): bring its node back, or replace a lost volume`, LOST_VOLUME)
-      : risk(`has no node (${reason})`);
+      : risk(`is not scheduled on a node (${reason})`);
   }
   // Kubernetes changes only Ready when a kubelet falls silent.
   if (conditionOf(pod, 'ContainersReady')?.status === 'True' && ready?.reason !== 'ReadinessGatesNotReady')
@@ -94,7 +96,7 @@ function podRisk(pod: V1Pod, runbook: string, wallMs: number): Risk | null {
       `does not start on ${node}: kubectl describe pod shows whether its volume is lost`,
       LOST_VOLUME,
     );
-  return risk(waiting ? `does not run (${waiting})` : 'is not ready');
+  return risk(waiting ? `is not running (${waiting})` : 'is not ready');
 }
 
 const nameOf = ({ metadata }: V1Pod): string => metadata?.name ?? '';
@@ -104,5 +106,5 @@ const conditionOf = ({ status }: V1Pod, wanted: string): V1PodCondition | undefi
 
 function schedulersReason(scheduled: V1PodCondition | undefined): string {
   const [reason] = (scheduled?.message ?? '').split(/\.? preemption: /);
-  return reason?.slice(0, QUOTED_CHARS_MAX) || 'not scheduled yet';
+  return reason?.slice(0, QUOTED_CHARS_MAX) || 'no reason given yet';
 }

@@ -27,7 +27,7 @@ test("a leader's own retention deletes nothing, until a second logger has it", a
     return leader === odd;
   });
   for (let count = 0; count < 6; count += 1) assert.ok((await post(odd, '/log', ['.'.repeat(600_000)])).ok);
-  const warning = 'DLOG_RETENTION_BYTES is 1048576 here, but 0 is in force';
+  const warning = 'DLOG_RETENTION_BYTES is 1048576 here, but 0 is in effect';
   await eventually('it warns', () => odd.lines.some((line) => line.includes(warning)), 30_000);
   // A restart gives retention time for a round.
   await third.terminate();

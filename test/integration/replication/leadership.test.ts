@@ -100,7 +100,7 @@ test('a second logger with the same id is refused, with the reason', async (t) =
   const twin = await loggers.twinOf(first!);
   twin.start();
   assert.deepEqual(await twin.exited, { code: 78, signal: null });
-  assert.match(twin.lines.join('\n'), /another logger with the id logger-\d lives in cluster/);
+  assert.match(twin.lines.join('\n'), /another logger with the id logger-\d is running in cluster/);
   assert.equal((await append(leader.api, 'on we go')).status, 200);
   for (const { api } of loggers.all.slice(0, 3)) assert.deepEqual(await readAll(api, 1), ['on we go']);
 });

@@ -127,7 +127,10 @@ for (const [what, spoilOne] of [
     await loggers.inSync(loggers.all.map(({ id }) => id));
     for (const logger of [one, other]) {
       assert.deepEqual(await valuesOf(logger), [VALUE], logger.id);
-      const said = spoilOne === flipBit && logger === one ? 'of an odd tail' : 'never acknowledged';
+      const said =
+        spoilOne === flipBit && logger === one
+          ? 'of unexpected data at the end of the log'
+          : 'never acknowledged';
       assert.ok(
         logger.lines.some((line) => line.includes(said)),
         said,

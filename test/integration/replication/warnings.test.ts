@@ -55,7 +55,7 @@ test('loggers that start one after another warn of nothing, until a log is set a
   );
   const health = await runCli(['health', '--url', leader.api]);
   assert.equal(health.code, 0);
-  assert.match(health.output, /^healthy: .*set aside in quarantine-1/);
+  assert.match(health.output, /^healthy: .*moved it to quarantine-1/);
 
   await rm(folder, { recursive: true });
   await eventually('the warning ends', async () => (await codesOn(leader))?.length === 0);

@@ -61,7 +61,10 @@ test('an upload whose MD5 the server does not confirm is read back', async (t) =
   );
   await store.put('x', BYTES);
   stored = Buffer.from('some rec0rds');
-  await assert.rejects(store.put('x', BYTES), { code: 'bucket-unavailable', message: /stored other bytes/ });
+  await assert.rejects(store.put('x', BYTES), {
+    code: 'bucket-unavailable',
+    message: /differs from what was sent/,
+  });
 });
 
 test('a server that is busy is asked three times', async (t) => {

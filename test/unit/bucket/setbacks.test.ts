@@ -213,7 +213,7 @@ test('a first backup begins anew if the bucket is emptied between its steps', as
   const leader = await leaderIn(bucket);
   leader.parts.settings.backupBytes = LARGE_BYTES / 4;
   for (const value of numbers(3)) leader.append(value.padEnd(LARGE_BYTES));
-  await assert.rejects(leader.save(), /has vanished during the backup/);
+  await assert.rejects(leader.save(), /disappeared during the backup/);
   assert.deepEqual(await valuesIn(bucket, await leader.save()), numbers(3));
 });
 

@@ -65,7 +65,7 @@ test('lines wait through an outage and a restart in it, visibly, and then get th
   assert.deepEqual(node.run(9000).warnings, []);
   node.run(300_000).start().run(300_000);
   assert.deepEqual([node.stored, node.collector.backlog], [[], 2]);
-  assert.match(node.warnings[0], /wait until the Kubernetes API reports it.*shop_web_0a/);
+  assert.match(node.warnings[0], /held back until the Kubernetes API reports it.*shop_web_0a/);
   assert.ok(node.requests <= 2 * 45, `${node.requests} requests`);
   // The watch stays silent.
   node.isApiDown = false;

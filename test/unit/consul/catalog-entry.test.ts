@@ -83,7 +83,7 @@ describe('the catalog entry', () => {
     catalog.failure = away;
     entry.set('leader');
     await until('it tried a few times', () => catalog.calls.length >= 4);
-    assert.deepEqual(warnings, ["Consul's catalog entry waits: no answer"]);
+    assert.deepEqual(warnings, ['cannot update this logger in the Consul catalog, trying again: no answer']);
     catalog.failure = null;
     await shows('leader');
   });
@@ -117,6 +117,6 @@ describe('the catalog entry', () => {
     await shows('leader');
     catalog.failure = away;
     await entry.remove();
-    assert.match(warnings.at(-1) ?? '', /this logger's entry stays in Consul's catalog: no answer/);
+    assert.match(warnings.at(-1) ?? '', /cannot remove this logger from the Consul catalog: no answer/);
   });
 });

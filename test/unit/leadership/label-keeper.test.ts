@@ -302,7 +302,7 @@ test('a selector that does not match the own pod is reported', async () => {
   await using double = await cluster(['b', 'leader', 1]);
   await using a = new Driven(double, 'a');
   const started = a.keeper.start();
-  await until('said', () => a.keeper.state().error === 'the selector does not match the own pod a');
+  await until('said', () => a.keeper.state().error === "the selector does not match this logger's pod a");
   a.keeper.lead(2);
   double.addPod('a');
   await until('in sync', () => a.keeper.state().inSync);

@@ -172,7 +172,7 @@ test('the quorum is at risk once a member has been away for longer than a restar
   const { pass, health } = cluster({ members, toleratedLosses: 0 });
   assert.deepEqual(await pass(59), []);
   assert.deepEqual(await pass(2), ['quorum-at-risk']);
-  assert.match(health.warnings[0].message, /not taking part: c$/);
+  assert.match(health.warnings[0].message, /not replicating: c$/);
 });
 
 test('a single logger has no quorum to risk', async () => {
@@ -196,6 +196,9 @@ test('kept records are reported near their limit, and with the refusal beyond it
   const find = (keptBytes: number, keptLimitBytes = 1000) =>
     keptCheck({ figures: { keptBytes, keptLimitBytes } }).find();
   assert.deepEqual([find(850), find(5000, Infinity)], [null, null]);
-  assert.match(String(find(900)), /900 bytes of at most 1,000, so appends to them will soon be refused/);
+  assert.match(
+    String(find(900)),
+    /900 bytes, and their limit is 1,000, so appends to them will soon be refused/,
+  );
   assert.match(String(find(1001)), /appends to them are refused/);
 });

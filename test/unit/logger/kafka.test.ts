@@ -62,6 +62,7 @@ test('a list of advertised addresses is rejected, and one for all interfaces get
   assert.match(problems({ DLOG_KAFKA_ADVERTISED: 'a:9092,b:9092' }).join(), /expected one host:port/);
   const warnings = (address: string) =>
     kafkaWarnings(readConfig(loggerSettings, { DLOG_KAFKA_ADVERTISED: address }));
-  for (const address of ['0.0.0.0:9092', '[::]:9092']) assert.match(warnings(address).join(), /Name a host/);
+  for (const address of ['0.0.0.0:9092', '[::]:9092'])
+    assert.match(warnings(address).join(), /Use a host name/);
   for (const address of ['10.0.0.0:9092', '[::1]:9092', '']) assert.deepEqual(warnings(address), []);
 });

@@ -101,7 +101,7 @@ describe('certificates and secrets of a logger', () => {
       DLOG_API_TLS_KEY_FILE: keyFile,
     });
     assert.equal(material.apiTls?.().cert, pair.cert);
-    assert.match(lines.join(''), /A certificate has expired on \d{4}-/);
+    assert.match(lines.join(''), /A certificate expired on \d{4}-/);
   });
 
   const wrong: [what: string, environment: Record<string, string>, problem: RegExp][] = [

@@ -62,7 +62,7 @@ for (const [how, from] of [
       const silent = await savedBucket(failing, () => new Promise(() => {}));
       assert.match(
         await seedFrom(t, silent, from, () => silent.requests === failing),
-        /has not answered yet/,
+        /has not responded yet/,
       );
       const broken = await savedBucket(failing, () => Promise.reject(unavailable('the bucket is away')));
       assert.match(await seedFrom(t, broken, from, () => broken.requests === failing), /the bucket is away/);
@@ -81,7 +81,7 @@ async function logIn(memory, { restoreFrom = '', url = URL, cluster = 'c', nowMs
   return { save, backup, folder: backup.split('/backups/')[0] };
 }
 
-const outcomeOf = (t, memory, from) => seedFrom(t, memory, from, (seed) => !/not answered/.test(seed));
+const outcomeOf = (t, memory, from) => seedFrom(t, memory, from, (seed) => !/not responded/.test(seed));
 
 for (const named of ['folder', 'backup'])
   test(`a ${named} that the cluster has restored before is refused, and its latest log is offered`, async (t) => {

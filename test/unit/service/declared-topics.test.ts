@@ -59,7 +59,7 @@ test('what is no longer declared stays', async () => {
 test('an impossible declaration is an obstacle, and the others are applied', async () => {
   const { notes, declare, shape } = await declaring();
   await declare([{ name: 'wrong', settings: { x: 1 } }, 'right']);
-  assert.deepEqual(notes, ['wrong: "x" is no setting of a topic']);
+  assert.deepEqual(notes, ['wrong: "x" is not a topic setting']);
   assert.deepEqual(shape('right'), [1, {}]);
 });
 

@@ -223,7 +223,7 @@ test('only the parent gets the topics to which a budget yields, and only while t
     [given('pods')['budget.yields.to'], given('pods.shop')['budget.yields.to']],
     ['a,b', undefined],
   );
-  assert.match(`${await declare([pattern({ 'budget.yields.to': 'a,,b' })])}`, /expected names of topics/);
+  assert.match(`${await declare([pattern({ 'budget.yields.to': 'a,,b' })])}`, /expected topic names/);
   await declare([pattern({})]);
   assert.equal(given('pods')['budget.yields.to'], undefined);
 });

@@ -372,7 +372,7 @@ test('a log with a higher epoch than the promise is rejected, because a promise 
   assert.equal((await openOn(disk)).recovered.quarantine, null);
   disk.kill();
   disk.overwrite('/data/state', stale);
-  await assertQuarantined(disk, log.uid, /the log is of epoch 2, the last promise of 1/);
+  await assertQuarantined(disk, log.uid, /the log has epoch 2, but the last promised epoch is 1/);
 });
 
 test('a lost log directory makes a new member', async () => {

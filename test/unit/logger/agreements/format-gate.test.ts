@@ -34,14 +34,17 @@ test('a connected logger of an older version is one, though it is no member yet'
   const { state, gate } = await leader(t);
   state.connected.push('d');
   gate().heard('d', 9);
-  assert.match(String(gate().obstacle(10)), /needs format 10, but d runs a version that reads only up to 9/);
+  assert.match(
+    String(gate().obstacle(10)),
+    /needs log format 10, but d runs a version that reads only up to 9/,
+  );
 });
 
 test('a member that was old when last seen is one after a restart too', async (t) => {
   const { gate, restart } = await leader(t);
   gate().heard('c', 9);
   await restart();
-  assert.match(String(gate().obstacle(10)), /c read only up to 9 when it was last connected/);
+  assert.match(String(gate().obstacle(10)), /c could read only up to 9 when it was last connected/);
 });
 
 test('an old member is no obstacle once it is upgraded', async (t) => {

@@ -105,7 +105,7 @@ describe('log time', () => {
     bench.pass(SECOND, 1, 2);
     assert.deepEqual(bench.notes, [
       "This machine's clock is 691200 s ahead of the time that the members agree on",
-      "This machine's clock agrees with the members' again",
+      "This machine's clock agrees with the other members again",
     ]);
   });
 

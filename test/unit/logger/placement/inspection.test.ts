@@ -88,14 +88,17 @@ test('a pod that is not up is named with its cause and its page', async () => {
           initContainerStatuses: [{ state: { waiting: { reason: 'ImagePullBackOff' } } }],
         },
       },
-      'does not run (ImagePullBackOff)',
+      'is not running (ImagePullBackOff)',
     ],
-    [{ metadata: { deletionTimestamp: ago(60) } }, 'stays Terminating', 'recover.md#a-lost-node'],
+    [{ metadata: { deletionTimestamp: ago(60) } }, 'is stuck in Terminating', 'recover.md#a-lost-node'],
     [unready('True'), 'is on the node node-1, which does not report', 'recover.md#a-lost-node'],
-    [pending('3 Insufficient cpu. preemption: 0/3 nodes are available'), 'has no node (3 Insufficient cpu)'],
-    [{ spec: {}, status: {} }, 'has no node (not scheduled yet)'],
-    [waiting('ContainerCreating', 5), 'does not run (ContainerCreating)'],
-    [waiting('CrashLoopBackOff', 600), 'does not run (CrashLoopBackOff)'],
+    [
+      pending('3 Insufficient cpu. preemption: 0/3 nodes are available'),
+      'is not scheduled on a node (3 Insufficient cpu)',
+    ],
+    [{ spec: {}, status: {} }, 'is not scheduled on a node (no reason given yet)'],
+    [waiting('ContainerCreating', 5), 'is not running (ContainerCreating)'],
+    [waiting('CrashLoopBackOff', 600), 'is not running (CrashLoopBackOff)'],
     [{ metadata: { deletionTimestamp: ago(-30) } }, 'is stopping'],
     [unready('False'), 'is not ready'],
   ];
@@ -120,10 +123,10 @@ test('two connected members are not enough if three are wanted', async () => {
 
 test('a Consul server is missed although its pod is ready', async () => {
   for (const [raft, message] of [
-    [null, 'the Consul server http://consul-2 does not answer'],
+    [null, 'the Consul server http://consul-2 is not responding'],
     [LEADERLESS, 'the Consul server http://consul-2 has no leader'],
-    [{ ...LED, peers: 4 }, "Consul's Raft has 4 servers, but 3 pods"],
-    [{ ...LED, peers: 2 }, "Consul's Raft has 2 servers, but 3 pods"],
+    [{ ...LED, peers: 4 }, 'Consul lists 4 servers as Raft peers, but has 3 pods'],
+    [{ ...LED, peers: 2 }, 'Consul lists 2 servers as Raft peers, but has 3 pods'],
   ])
     assert.equal(await found({ rafts: [LED, LED, raft] }), `${message} > consul-servers.md`);
 });
