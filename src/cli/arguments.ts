@@ -39,7 +39,7 @@ const COMMON_OPTIONS = '\nFor --url, --kube, --json and other options of every c
 /** For the flags that a command lacks. */
 const ADVICE: Readonly<Record<string, string>> = {
   search: 'To exclude a term, write NOT in place of -.',
-  logs: 'Times, pods and all containers are the default. For --since-time write --since, for --output --plain or --json, and for --as a --context. For the lines around a match, use dlog search -C, and for --template dlog search --format.',
+  logs: 'Timestamps, pod names and all containers are shown by default. Use --since instead of --since-time, --plain or --json instead of --output, --context instead of --as, and dlog search --format instead of --template. For the lines around a match, use dlog search -C.',
 };
 
 type Environment = Readonly<Record<string, string | undefined>>;

@@ -77,12 +77,12 @@ export const EXIT_CODES = {
   usage: { number: 64, meaning: 'invalid command line', next: 'see `dlog --help`' },
   unavailable: {
     number: 69,
-    meaning: 'no answer, or not done, within `--timeout`',
+    meaning: 'no response, or not finished, within `--timeout`',
     next: 'retry; a change of members continues in the background',
   },
   unknown: {
     number: 75,
-    meaning: 'unknown outcome: it may be done or not',
+    meaning: 'unknown outcome: the operation may or may not have taken effect',
     next: 'check with `dlog status` or `dlog tail`',
   },
   interrupted: { number: 130, meaning: 'interrupted', next: '' },
@@ -133,14 +133,15 @@ export const HINTS: Readonly<Record<FailureCode, string>> = {
   'invalid-query': 'docs/reference/search.md describes queries; put text with special characters in quotes',
   'query-too-large': 'group by fewer labels, or use a longer step',
   'query-timeout': 'select fewer lines or a shorter time',
-  'query-too-costly': 'simplify the expressions, or add a word or --since that excludes the large record',
+  'query-too-costly':
+    'simplify the regular expressions, or add a word or --since that excludes the large record',
   'search-failed': 'retry, or use another logger with --url; if it happens again, simplify the query',
   unauthorized: 'set a valid token with --token-file or $DLOG_TOKEN; yours may have been replaced',
   forbidden: 'ask an administrator for this role or RBAC rule: docs/how-to/secure.md shows how to grant it',
-  'cross-site': 'a proxy adds header fields of a browser: connect to the logger directly',
+  'cross-site': 'a proxy is adding browser headers to the request: connect to the logger directly',
   'unknown-host': 'use localhost or the address of the logger, or add the name to its DLOG_API_HOST_NAMES',
   'not-found': `check that the URL is the base URL of a logger, without a path; then ${VERSIONS}`,
-  'unknown-producer': 'the log has forgotten this producer: run the command again',
+  'unknown-producer': 'the loggers no longer know this producer: run the command again',
   'unknown-topic': 'dlog topics lists the topics; dlog topics create NAME adds one',
   'unknown-group': 'dlog groups lists the groups',
   'group-in-use': 'stop its members first: dlog groups describe GROUP shows them',
@@ -160,7 +161,7 @@ export const HINTS: Readonly<Record<FailureCode, string>> = {
     'on Kubernetes, change the number of replicas: kubectl scale statefulset NAME --replicas N',
   'leader-present': `there is a leader, so no data is lost; ${STATUS}`,
   'rebuild-impossible': 'docs/how-to/recover.md explains what a rebuild needs',
-  'not-in-doubt': 'dlog give-up without offsets names those in doubt',
+  'not-in-doubt': 'run dlog give-up without an argument to see which offsets are in doubt',
   'nothing-to-erase': 'name the last offset to erase with --through, or delete the topic first',
   'offset-gone': 'these records were deleted: dlog tail --from earliest starts at the first stored record',
   'body-too-large': 'send less at once, or increase DLOG_BODY_LIMIT_BYTES of the loggers',
@@ -186,7 +187,7 @@ export const HINTS: Readonly<Record<FailureCode, string>> = {
   'bucket-failed': 'check the URL and the AWS_* variables: docs/how-to/retention.md',
   'bucket-damaged': 'see docs/how-to/runbooks/bucket-damaged.md',
   'access-unavailable':
-    "the loggers get no answer from Kubernetes' API server: retry, and look for review-failed in their output",
+    'the loggers get no response from the Kubernetes API server: retry, and look for review-failed in their output',
   'not-ready': 'the logger is starting or has no leader: retry in a moment, or use another one with --url',
   'disk-full':
     'the disks of a majority of the loggers are full: delete a topic or records, keep records for less time, or enlarge the disks',
@@ -207,7 +208,7 @@ export const HINTS: Readonly<Record<FailureCode, string>> = {
   'tls-failed':
     'use https:// for loggers with TLS and http:// for others; set the certificate authority with --ca-file FILE',
   'not-confirmed': 'add --yes to continue without confirmation',
-  'version-too-old': 'upgrade the loggers, or use the dlog of their version',
+  'version-too-old': 'upgrade the loggers, or use the same version of dlog as the loggers',
   'not-healthy': 'dlog status shows the members; docs/how-to/monitor.md has a runbook for each alert',
   'no-such-member': 'dlog members lists them',
   'no-such-group': 'dlog groups lists them; dlog groups reset --topic creates one',
@@ -217,7 +218,7 @@ export const HINTS: Readonly<Record<FailureCode, string>> = {
   'lines-dropped': 'the lines on stderr say why; without --non-blocking, dlog makes the writer wait instead',
   'file-error': 'check the path, its permissions and the free disk space',
   'kafka-no-answer':
-    "check the port: loggers serve Kafka's clients at DLOG_KAFKA_PORT, 9092 in the chart with kafka.enabled. With TLS, set --ca-file",
+    'check the port: loggers serve Kafka clients at DLOG_KAFKA_PORT, 9092 in the chart with kafka.enabled. With TLS, set --ca-file',
   'kafka-addresses':
     'set DLOG_KAFKA_ADVERTISED of each logger to an address that its clients reach. In the chart, clients outside the cluster need kafka.outside, or dlog kafka forward --kube',
   'kube-config': 'select a kubeconfig with $KUBECONFIG, and one of its contexts with --context',
@@ -225,7 +226,7 @@ export const HINTS: Readonly<Record<FailureCode, string>> = {
   'kube-refused':
     "you need to list pods, and to get and create pods/portforward, in the loggers' namespace. An administrator grants both there: kubectl create rolebinding NAME --namespace NAMESPACE --role distributed-logger-connect --user YOU",
   'kube-no-loggers':
-    'select the place with --release NAMESPACE/NAME and --context, or other labels with --selector; kubectl get pods -A -l app.kubernetes.io/name=distributed-logger finds loggers',
+    'select the loggers with --release NAMESPACE/NAME and --context, or other labels with --selector; kubectl get pods -A -l app.kubernetes.io/name=distributed-logger finds loggers',
   'kube-several-releases': 'select one with --release NAMESPACE/NAME',
   'kube-untrusted': 'name the loggers with --release NAMESPACE/NAME',
   failed: 'see dlog COMMAND --help',

@@ -53,3 +53,7 @@ export const sparkline = (values: readonly (number | undefined)[], max: number):
 /** Any value above zero is visible. */
 export const barOf = (value: number, max: number, columns: number): string =>
   '█'.repeat(Math.ceil((value / (max || 1)) * columns));
+
+/** Such as `1 line` or `1,200 lines`. */
+export const counted = (count: number, noun: string, plural = `${noun}s`): string =>
+  `${grouped(count)} ${count === 1 ? noun : plural}`;

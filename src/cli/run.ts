@@ -44,7 +44,7 @@ async function runWithClient(asked: Invocation, given: Terminal, retryLog: Retry
   const invocation = { ...located, podNamespaces: podNamespacesOf(located, kube) };
   if (terminal.isScreen && namesLoggers(located, kube))
     terminal.note(
-      `dlog: this -n only finds the loggers; namespace:=${located.kube?.namespace} selects its pods`,
+      `dlog: -n names the namespace of the loggers here, so it does not filter; to search only its pods, add namespace:=${located.kube?.namespace} to the query`,
     );
   const found = kube && accessTo(kube, kube.token);
   // The client's deadlines are made for a failover within a cluster, and a person may be far from it.

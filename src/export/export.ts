@@ -165,7 +165,8 @@ class Run {
 
   #mayErase({ log }: TableFile): boolean {
     const isOwned = this.#ownership.owned.has(log);
-    if (!isOwned) this.#problems.add(`erasing ${log} needs a takeover`);
+    if (!isOwned)
+      this.#problems.add(`erasing from the files of ${log} needs an export with --take-over first`);
     return isOwned;
   }
 
@@ -204,7 +205,7 @@ class Run {
     // Stored data: 0.5.0 exported a restored log without a takeover. A log that has such files goes on.
     const hasFiles = this.#writers.has(folder);
     if (hasFiles) this.#options.note(`${text}. Until then, none of those files is removed`);
-    else this.#problems.add(`${text}. A trial needs another table`);
+    else this.#problems.add(`${text}. If it is only a test restore, export to another table`);
     return hasFiles;
   }
 
@@ -289,7 +290,8 @@ class Run {
       for (const file of duplicatesIn(files.filter(stays))) unwanted.add(file);
     for (const file of unwanted) {
       if (!this.#ownership.owned.has(file.log) || !owns(worker, file.id, file.from)) continue;
-      if (log.isUndone(file)) this.#options.note(`removing ${keyOf(file)}: a restore went back behind it`);
+      if (log.isUndone(file))
+        this.#options.note(`removing ${keyOf(file)}: the log was restored to an earlier state`);
       await this.#remove(file);
     }
     return kept();
@@ -305,7 +307,7 @@ class Run {
     // No error: a first export usually finds that old records have expired.
     if (start > 0 && files.every((file) => file.from > start) && from === start && start < end)
       this.#options.note(
-        `${nameOf(partition)} begins at offset ${start}: earlier records have left the bucket`,
+        `${nameOf(partition)} begins at offset ${start}: earlier records were deleted from the bucket`,
       );
     const lost = gapsIn([...files, ...this.#log.erasedSpans(id)], { from: first, to: start });
     return [...lost, ...gapsIn(files, { from, to: end })]
@@ -314,7 +316,7 @@ class Run {
   }
 
   async #noteLoss({ partition, from, to }: Gap): Promise<void> {
-    const problem = `offsets ${from} to ${to - 1} of ${nameOf(partition)} left the bucket before they were exported`;
+    const problem = `offsets ${from} to ${to - 1} of ${nameOf(partition)} were deleted from the bucket before they were exported`;
     this.#problems.add(problem);
     // Before the marker, after which no run reports it again.
     this.#options.note(problem);

@@ -154,7 +154,9 @@ export async function findLines(
     // Its offsets belong to other lines now.
     if (log.isUndone(file)) {
       if (!log.continues(file)) continue;
-      return refusal(`a restore went back behind ${place.url}/${keyOf(file)}: export once first`);
+      return refusal(
+        `the log was restored to a state older than ${place.url}/${keyOf(file)}: export once first`,
+      );
     }
     const { topic, topicId } = partition ?? { topic: file.topic, topicId: topicIdOf(id) };
     const index = Number(id.slice(id.lastIndexOf('-') + 1));
@@ -164,7 +166,7 @@ export async function findLines(
     for (const offset of offsets) lines.all.add(offset);
     count += lines.all.size;
     const excess = excessOf([...found.values()], count);
-    if (excess !== null) return refusal(`${excess} in ${place.url}: narrow the query or its period`);
+    if (excess !== null) return refusal(`${excess} in ${place.url}: narrow the query or its time range`);
   }
   const own = holders.filter((file) => log.continues(file));
   const others = holders.filter((file) => !log.continues(file)).map((file) => inRelease(place, file));
@@ -230,7 +232,10 @@ export async function copiesOfLines(table: Table, given: Offsets): Promise<strin
   for (const file of await filesWithLines(table, log, given))
     if (log.continues(file)) left.push(keyOf(file));
     else copies.add(inRelease(place, file));
-  const more = left.length > 1 ? `, and so have ${grouped(left.length - 1)} more` : '';
+  const more =
+    left.length > 1
+      ? `, as ${left.length === 2 ? 'does 1 more file' : `do ${grouped(left.length - 1)} more files`}`
+      : '';
   if (left.length > 0) copies.add(`${place.url}/${left[0]} still has erased lines${more}`);
   return [...copies];
 }

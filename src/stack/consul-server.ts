@@ -116,7 +116,7 @@ export class ConsulServer extends Child {
     closeSync(log);
     const deadline = performance.now() + READY_TIMEOUT_MS;
     while ((await this.#get('/v1/status/leader')) === null) {
-      if (this.pid === null) throw await this.#startError('ended during its start');
+      if (this.pid === null) throw await this.#startError('exited during startup');
       if (performance.now() > deadline) throw await this.#startError('did not answer in time');
       await sleep(PROBE_EVERY_MS);
     }

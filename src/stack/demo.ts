@@ -32,7 +32,7 @@ export async function runDemo(
         await sleep(ROUND_MS, undefined, { signal });
         if (Date.now() < noteMs) continue;
         noteMs = Number.POSITIVE_INFINITY;
-        note(`the shop's logs cannot be stored at present: ${messageOf(error)}`);
+        note(`the demo logs cannot be stored at the moment: ${messageOf(error)}`);
       }
     }
   }
@@ -52,7 +52,7 @@ export async function runDemo(
   });
   let sentMs = Date.now();
   const lines = await storeRecording(sentMs);
-  note(`the shop's logs are stored: ${apis[0]}/?topic=${POD_LOGS_TOPIC}#logs`);
+  note(`the demo logs are stored: ${apis[0]}/?topic=${POD_LOGS_TOPIC}#logs`);
   for (;;) {
     await sleep(ROUND_MS, undefined, { signal });
     const sinceMs = Math.max(sentMs, Date.now() - BACKLOG_MS_MAX);

@@ -67,4 +67,4 @@ leader, q to quit, or ? to list these keys.`,
     .option('--demo', 'keep writing the pod logs of a sample shop to the topic pods')
     .option('--json', 'print events as JSON, one per line')
     .option('--verbose', 'also show all other log lines of the processes')
-    .helpOption('-h, --help', 'show this text');
+    .helpOption('-h, --help', 'show this help');

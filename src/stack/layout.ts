@@ -62,7 +62,7 @@ export async function busyPorts(layout: Layout, { rate, consul }: StackFlags): P
   const wanted: [number, string][] = layout.loggers.flatMap(({ id, apiPort, peerPort, kafkaPort }) => [
     [apiPort, `API of ${id}`] as [number, string],
     [peerPort, `replication of ${id}`] as [number, string],
-    [kafkaPort, `Kafka's protocol of ${id}`] as [number, string],
+    [kafkaPort, `Kafka port of ${id}`] as [number, string],
   ]);
   if (rate > 0) wanted.push([layout.producerPort, 'probes of the producer']);
   if (consul === null && layout.consulPort !== null) wanted.push([layout.consulPort, 'Consul']);
@@ -160,5 +160,5 @@ async function keptIn(file: string): Promise<Pick<StackData, 'cluster' | 'produc
   }
   const { cluster, producerId } = membersIn(text);
   if (typeof cluster === 'string' && typeof producerId === 'string') return { cluster, producerId };
-  throw new ConfigError([`--data: ${file} was not written by a stack`]);
+  throw new ConfigError([`--data: ${file} was not written by npm start or dlog start`]);
 }

@@ -53,7 +53,7 @@ async function run(flags: StackFlags): Promise<void> {
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal, () => onEnd(signal));
   // The program that read the output has ended, or the one that started this process with a channel.
   process.stdout.on('error', () => end('the output is closed'));
-  process.on('disconnect', () => end('the parent process ended'));
+  process.on('disconnect', () => end('the parent process exited'));
   if (keys)
     readKeys(process.stdin, {
       k: () => stack.killLeader(),

@@ -112,7 +112,7 @@ function textOf(event: Exclude<StackEvent, ReadyEvent | RecordEvent>, paint: Pai
     case 'stopping':
       return `stopping: ${event.reason}`;
     case 'stopped':
-      return 'all processes have ended';
+      return 'all processes have exited';
   }
 }
 

@@ -80,8 +80,8 @@ export class Stack {
     const { urls } = await this.#consul;
     this.#layout = layout;
     this.#checkMembers(await membersIn(urls, this.#data.cluster));
-    if (this.#stopping) throw new StackError('stopped during the start');
-    this.#note(`starting ${layout.loggers.length} loggers`);
+    if (this.#stopping) throw new StackError('stopped during startup');
+    this.#note(`starting ${layout.loggers.length} ${layout.loggers.length === 1 ? 'logger' : 'loggers'}`);
     const around = { layout, ...this.#data, consulUrls: urls };
     for (const place of layout.loggers) {
       const logger = this.#process(place.id, 'logger', loggerEnvironment(place, around));
@@ -144,7 +144,7 @@ export class Stack {
     try {
       await runDemo(loggers.map(apiOf), (message) => this.#note(message), this.#stopped.signal);
     } catch (error) {
-      if (!this.#stopping) this.#note(`the shop's logs have stopped: ${messageOf(error)}`);
+      if (!this.#stopping) this.#note(`the demo logs have stopped: ${messageOf(error)}`);
     }
   }
 
@@ -221,7 +221,7 @@ export class Stack {
     const last = (this.#lastLines.get(id) ?? []).map((line) => `\n  ${line}`).join('');
     const how = signal ?? `code ${code}`;
     this.#startFailed.reject(
-      new StackError(`${id} ended during the start, with ${how}${last && `. Its last output:${last}`}`),
+      new StackError(`${id} exited during startup, with ${how}${last && `. Its last output:${last}`}`),
     );
     const timer = setTimeout(() => {
       this.#restarts.delete(timer);

@@ -58,13 +58,13 @@ export async function verifyLive(options: LiveOptions): Promise<Report> {
       const where = total > 1 ? `partition ${partition}: ` : '';
       const ranges = offsets.map((each) => each[partition]);
       if (!ranges.every((range) => range !== undefined)) {
-        notes.push(`not all of them have partition ${partition}, so it was not compared`);
+        notes.push(`not all loggers have partition ${partition}, so it was not compared`);
         continue;
       }
       const from = Math.max(...ranges.map(({ first }) => first));
       const to = Math.max(from, Math.min(...ranges.map(({ commit }) => commit)));
       if (to === from && ranges.some(({ commit }) => commit > 0))
-        notes.push(`${where}there is no record that all of them hold, so none was compared`);
+        notes.push(`${where}there is no record that all loggers hold, so none was compared`);
       const add: Findings['add'] = (kind, text, evidence) => findings.add(kind, where + text, evidence);
       await compareAll(logs, { partition, from, to }, { add }, deadline);
       compared.push({ partition, from, to });
@@ -164,7 +164,7 @@ async function othersOf(named: readonly Status[], options: LiveOptions): Promise
       };
       if (api === null) return skip('its address is not known');
       // If the user chose TLS, send neither the token nor records in the clear.
-      if (isSecure && !api.startsWith('https:')) return skip(`${api} is no https:// URL`);
+      if (isSecure && !api.startsWith('https:')) return skip(`${api} is not an https:// URL`);
       const log = logOf(api, options);
       try {
         return { log, status: await log.client.status({ signal: limit }) };

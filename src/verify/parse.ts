@@ -77,7 +77,7 @@ function parseLine(text: string, where: string): HistoryLine {
   const refuse = (what: string): never => {
     throw new HistoryError(`${where}: ${what}`);
   };
-  if (!isObject(fields)) return refuse('this is no JSON object');
+  if (!isObject(fields)) return refuse('this is not a JSON object');
   const line = fields as Fields;
   const type = line.type;
   if (typeof type !== 'string' || !Object.hasOwn(REQUIRED, type))
@@ -116,11 +116,11 @@ function checkAppend(
   { outcome, end, offset, count, epoch, values }: AppendCall,
   refuse: (what: string) => never,
 ) {
-  if (values.length === 0) refuse('an append of no values');
+  if (values.length === 0) refuse('an append without values');
   if (end === null && outcome !== 'unknown')
     refuse(`an append that never ended, but is ${JSON.stringify(outcome)}`);
   if (outcome === 'ok' && !(whole(offset) && whole(count) && whole(epoch)))
-    refuse('an append that is ok has "offset", "count" and "epoch"');
+    refuse('an append that is ok must have "offset", "count" and "epoch"');
 }
 
 function checkRead({ records, end, outcome }: ReadCall, refuse: (what: string) => never): void {

@@ -4,8 +4,8 @@ import { oneLine } from '../lib/text.ts';
 
 export const ANOMALIES = {
   lost: 'an acknowledged or read record is not in the log',
-  'wrong-offset': 'an acknowledged record is at another offset than its acknowledgement says',
-  'wrong-epoch': 'an acknowledged record has another epoch than its acknowledgement says',
+  'wrong-offset': 'an acknowledged record is not at the offset in its acknowledgement',
+  'wrong-epoch': 'an acknowledged record does not have the epoch in its acknowledgement',
   'bad-acknowledgement': 'an acknowledgement does not fit what was sent',
   'two-values': 'one offset has had two values',
   'record-changed': 'a record has had two epochs or timestamps',
@@ -21,8 +21,8 @@ export const ANOMALIES = {
   'stale-read': 'a linearizable read does not see what was known before it began',
   'read-back': 'the commit offset of a logger went back',
   'beyond-commit': 'a read returned records above the commit that it reported',
-  'epoch-falls': 'epochs fall where offsets rise',
-  'time-falls': 'timestamps fall where offsets rise',
+  'epoch-falls': 'a later record has a lower epoch',
+  'time-falls': 'a later record has an earlier timestamp',
   'group-skip': 'a consumer group skipped a record',
   'group-rewind': 'a consumer group got a record again after it had committed a higher offset',
 } as const;
@@ -116,7 +116,7 @@ const plural = (count: number, one: string): string => `${count} ${count === 1 ?
 function headline({ verdict, counts }: Report): string {
   if (verdict === 'valid') return 'Valid: no anomaly was found.';
   if (verdict === 'unknown')
-    return 'Unknown: no anomaly was found, but what was read cannot show that there is none.';
+    return 'Unknown: no anomaly was found, but the records that were read are not enough to rule one out.';
   const total = Object.values(counts).reduce((sum, count) => sum + count, 0);
   const kinds = Object.entries(counts).map(([kind, count]) => `${kind} ${count}`);
   return `INVALID: ${total === 1 ? '1 anomaly' : `${total} anomalies`} (${kinds.join(', ')}).`;
@@ -137,7 +137,7 @@ function summaryLines({ summary }: Report): string[] {
         `${hasCalls ? 'final   ' : 'compared'}  ${logger}: ${from === to ? 'no records' : `offsets ${from} to ${to - 1}`}${complete ? '' : ', incomplete'}`,
     ),
     ...(expired > 0
-      ? [`expired   ${plural(expired, 'acknowledged record')}: taken by retention before a read`]
+      ? [`expired   ${plural(expired, 'acknowledged record')}: deleted by retention before a read`]
       : []),
     ...(unread > 0 ? [`unread    ${plural(unread, 'acknowledged record')}`] : []),
   ];

@@ -38,10 +38,10 @@ export async function verifyFiles(paths: readonly string[], options: VerifyOptio
       add(recorded, groups, line, { file, line: number });
   }
   if (new Set(recorded.headers.map(({ settings }) => settings.topic)).size > 1)
-    throw new HistoryError('the files are of several topics: check those of each topic by themselves');
+    throw new HistoryError('the files cover several topics: check the files of each topic separately');
   if (new Set(recorded.headers.map(({ settings }) => settings.partition ?? 0)).size > 1)
     throw new HistoryError(
-      'the files are of several partitions: check those of each partition by themselves',
+      'the files cover several partitions: check the files of each partition separately',
     );
   const finals = new Finals(recorded, options.clockSkewMs);
   const tally = checkAppends(recorded, finals);
@@ -79,7 +79,9 @@ function limitsOf(recorded: Recorded, finals: Finals, unread: number): string[] 
   const limits: string[] = [];
   if (!finals.any) limits.push('there is no complete final read');
   if (unread > 0)
-    limits.push(`${unread} acknowledged records were not looked for: they may be in the log or lost`);
+    limits.push(
+      `${unread} acknowledged ${unread === 1 ? 'record was not looked for: it' : 'records were not looked for: they'} may be in the log or lost`,
+    );
   for (const final of finals.incomplete)
     limits.push(
       `${final.logger} was not read to its end${final.reason === undefined ? '' : `: ${final.reason}`}`,

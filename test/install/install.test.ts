@@ -163,7 +163,7 @@ for (const { source, place, node } of CASES)
         cwd: machine.project,
       });
       const { loggers } = await stack.event('ready');
-      const demo = await stack.event('note', ({ message }) => message.startsWith("the shop's logs"));
+      const demo = await stack.event('note', ({ message }) => message.startsWith('the demo logs'));
       assert.match(demo.message, /are stored/);
       const apis = loggers.map(({ api }) => api);
       const { id, epoch } = await stack.event('record', ({ topic }) => !topic, stack.events.length);

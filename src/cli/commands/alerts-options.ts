@@ -177,7 +177,7 @@ export function checkAlertOptions({ options }: Given<AlertOptions>): string | nu
   if (names.length > SEARCHES_MAX) return `--search takes up to ${SEARCHES_MAX} searches`;
   if (new Set(names).size < names.length) return 'each --search needs its own name';
   if ((options.exclude ?? []).filter((one) => !one.includes('/')).join().length > EXCLUDED_CHARS_MAX)
-    return `the namespaces of --exclude may have up to ${EXCLUDED_CHARS_MAX} characters together; use * in them`;
+    return `the namespaces of --exclude may have up to ${EXCLUDED_CHARS_MAX} characters together; shorten the list with * wildcards`;
   if ((alertmanagerUsernameFile === undefined) !== (alertmanagerPasswordFile === undefined))
     return 'basic authentication needs both --alertmanager-username-file and --alertmanager-password-file';
   return null;

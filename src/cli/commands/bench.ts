@@ -1,5 +1,6 @@
 // dlog bench: writes records for a while, measures how fast they are acknowledged, and reads them back. It asks for
 // confirmation first because the records stay in the log.
+
 import { createHistogram, type RecordableHistogram } from 'node:perf_hooks';
 import { type Acknowledgement, LogClient, Producer, type ProducerOptions } from '../../client/index.ts';
 import { wholeNumber } from '../../lib/option-values.ts';
@@ -9,6 +10,7 @@ import { type Checked, LOAD_RECORD_BYTES_MIN, LoadGenerator } from '../../load/i
 import { type CommandContext, deadlineOf } from '../context.ts';
 import { examples, type OptionsOf, type Parent, runs, topicOption } from '../definition.ts';
 import { CliError } from '../failures.ts';
+import { counted } from '../numbers.ts';
 import { jsonLine, table } from '../output.ts';
 import { onStall, Progress } from '../progress.ts';
 
@@ -167,7 +169,7 @@ async function confirm(context: CommandContext, wanted: BenchOptions): Promise<v
   // Rejects before the question if there is no such topic.
   if (topic !== undefined) await client.topic(topic, { signal });
   const howMany =
-    rate === undefined ? 'as many records as possible' : `${grouped(producers * seconds * rate)} records`;
+    rate === undefined ? 'as many records as possible' : counted(producers * seconds * rate, 'record');
   const log = topic === undefined ? 'the log' : `the topic ${topic}`;
   const where = `${log} of the cluster ${cluster}${leader ? `, led by ${leader.id}` : ''}`;
   const what = `This writes ${howMany} of ${size} bytes within ${seconds} s to ${where}. They cannot be removed.`;
@@ -234,7 +236,7 @@ function benchTable(result: BenchResult): string {
   const megabytes = (result.bytesPerSecond / 1e6).toFixed(1);
   const { p50, p90, p99, p999, max } = latencyMs;
   return table([
-    ['acknowledged', `${grouped(records)} records of ${of}, in ${seconds.toFixed(1)} s`],
+    ['acknowledged', `${counted(records, 'record')} of ${of}, in ${seconds.toFixed(1)} s`],
     ['throughput', `${grouped(result.recordsPerSecond)} records/s, ${megabytes} MB/s`],
     ['latency', `p50 ${p50} ms, p90 ${p90} ms, p99 ${p99} ms, p99.9 ${p999} ms, max ${max} ms`],
     ['offsets', offsets === null ? 'none' : `${offsets.first} to ${offsets.last}`],

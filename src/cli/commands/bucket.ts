@@ -15,6 +15,7 @@ import { confirm } from '../confirm.ts';
 import { type CommandContext, deadlineOf, type Given, type Terminal } from '../context.ts';
 import { example, examples, type OptionsOf, type Parent, runs } from '../definition.ts';
 import { CliError } from '../failures.ts';
+import { counted } from '../numbers.ts';
 import { all, bucketUrl, moment } from '../option-values.ts';
 import { jsonLine, line, table } from '../output.ts';
 import { ERASE_LINE, Progress } from '../progress.ts';
@@ -251,7 +252,9 @@ export function exportTable(
   return withBucket(terminal, async (code, stores) => {
     const isInBucket = to.startsWith('s3://');
     if (isInBucket && to.split('/').some(code.isFolder))
-      throw new CliError('usage', `${to} is in a log's folder`, { hint: 'put the table beside it' });
+      throw new CliError('usage', `${to} is inside the backup folder of a log`, {
+        hint: 'choose a location outside that folder for --to',
+      });
     const tables = await import('../../export/index.ts');
     // By default V8 lets garbage grow to three times the live heap, and the young generation to 128 MiB.
     setFlagsFromString('--heap-growing-percent=50');
@@ -300,8 +303,6 @@ export function exportTable(
   });
 }
 
-const counted = (count: number, noun: string): string => `${grouped(count)} ${noun}${count === 1 ? '' : 's'}`;
-
 const summaryOf = ({ release, records, files, removed, backupTime, backupAgeMs }: Exported): string =>
   `${release}: wrote ${counted(records, 'record')} in ${counted(files, 'file')}, removed ${counted(removed, 'file')}; the backup is from ${backupTime}, ${grouped(Math.round(backupAgeMs / 1000))} s ago`;
 
@@ -326,7 +327,9 @@ export function restoreFromBucket(
   return withBucket(terminal, async (code, stores) => {
     const { RESTORE_FILE, STATE_FILE } = await import('../../log/index.ts');
     if (existsSync(join(directory, STATE_FILE)))
-      throw new CliError('usage', `${directory} has a log already`, { hint: 'restore into a new directory' });
+      throw new CliError('usage', `${directory} already contains a log`, {
+        hint: 'restore into a new directory',
+      });
     const found = await code.findBackup(stores, from);
     await code.seedOf(stores, found);
     // The folder and not the backup, which a log that still runs would sweep.
@@ -345,7 +348,7 @@ export function restoreFromBucket(
     else
       terminal.out(
         line(
-          `${directory} begins with the backup of ${timeOf(found)} (cluster ${found.backup.cluster}, ${grouped(offsetsIn(found))} records)${isOne ? '' : ', or with a later one if that log still runs'}. Do the same for the other loggers, then start them with the same AWS_* variables.`,
+          `${directory} will be restored from the backup of ${timeOf(found)} (cluster ${found.backup.cluster}, ${counted(offsetsIn(found), 'record')})${isOne ? '' : ', or from a later one if the original cluster is still running'}. Do the same for the other loggers, then start them with the same AWS_* variables.`,
         ),
       );
   });

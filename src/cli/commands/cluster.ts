@@ -90,7 +90,7 @@ async function removeMembers(
       outcome: 'refused',
     });
   const names = left.map(({ id, connected }) => (connected ? id : `${id} (not connected)`));
-  const effects = [`remove ${removed.join(', ')} from the members`, `leave the log to ${names.join(', ')}`];
+  const effects = [`remove ${removed.join(', ')} from the members`, `keep as members: ${names.join(', ')}`];
   await confirm(context, { where, effects });
   await change(context, (ids) => ids.filter((id) => !removed.includes(id)));
 }
@@ -132,9 +132,9 @@ function unfinished(now: Membership, wanted: readonly string[], timeoutMs: numbe
   const missing = wanted.filter((id) => !present.includes(id));
   const leaving = present.filter((id) => !wanted.includes(id));
   return [
-    `not done within ${timeoutMs} ms; the leader continues.`,
+    `not done within ${timeoutMs} ms; the leader continues the change in the background.`,
     ...(missing.length > 0
-      ? [`Not members yet: ${missing.join(', ')} (check that they run, are connected and catch up).`]
+      ? [`Not members yet: ${missing.join(', ')} (check that each is running, connected and catching up).`]
       : []),
     ...(leaving.length > 0 ? [`Still members: ${leaving.join(', ')}.`] : []),
   ].join(' ');
@@ -148,7 +148,7 @@ async function transfer(context: CommandContext, target?: string): Promise<void>
     terminal.out(
       invocation.json
         ? jsonLine({ epoch, leader: target })
-        : line(`${target} leads already, in epoch ${epoch}`),
+        : line(`${target} is already the leader, in epoch ${epoch}`),
     );
     return;
   }

@@ -73,6 +73,6 @@ export function requireComplete({
 }: Pick<SearchCounts, 'complete' | 'searched' | 'total'>): void {
   if (complete) return;
   if (searched === total) throw new CliError('not-in-time', 'some topics are missing', { hint: 'try again' });
-  const message = `time ran out: the numbers cover only the newest ${grouped(searched)} of ${grouped(total)} records`;
+  const message = `time ran out: the results cover only the newest ${grouped(searched)} of ${grouped(total)} records`;
   throw new CliError('not-in-time', message, { hint: 'narrow the search with --since, --topic or a word' });
 }

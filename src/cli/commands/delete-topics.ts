@@ -51,7 +51,8 @@ async function deletable(context: CommandContext, name: string, where: string): 
     throw isMissing ? refusal('unknown-topic', `there is no topic ${name} in ${where}`) : error;
   });
   if (found.isDefault) throw refusal('default-topic', `${name} is the default topic`);
-  if (found.settings['managed.by'] === 'logger') throw refusal('forbidden', `${name} is the audit's topic`);
+  if (found.settings['managed.by'] === 'logger')
+    throw refusal('forbidden', `${name} is the audit topic, which the loggers manage`);
   return found;
 }
 

@@ -1,7 +1,9 @@
 // What dlog erase --matching says before it asks, and when it is done.
+
 import { ERASED_TEXT, type LineErasurePlan, type PartitionLines } from '../../contract/erasure.ts';
+import { counted } from '../numbers.ts';
 import type { Found, Sample } from './erase-search.ts';
-import { backupEffectsOf, counted, leaving, OUT_OF_REACH } from './erase-text.ts';
+import { backupEffectsOf, leaving, OUT_OF_REACH } from './erase-text.ts';
 
 const PODS_SHOWN = 5;
 
@@ -33,7 +35,9 @@ export function notReachedOf(pods: Found['pods']): string[] {
   const named = [...pods].slice(0, PODS_SHOWN).map(([pod, node]) => (node ? `${pod} on ${node}` : pod));
   const more = pods.size > PODS_SHOWN ? ' and others' : '';
   return [
-    pods.size > 0 ? `the log files of the pods ${named.join(', ')}${more}` : "the pods' log files",
+    pods.size > 0
+      ? `the log files of the ${pods.size === 1 ? 'pod' : 'pods'} ${named.join(', ')}${more}`
+      : 'the pod log files',
     "the collector's queue",
     'alerts that quoted a line',
     ...OUT_OF_REACH,
@@ -43,7 +47,7 @@ export function notReachedOf(pods: Found['pods']): string[] {
 /** Without a count, the lines are those of an earlier command, and were not read back. */
 export function lineResultOf(count: number, notReached: readonly string[]): string {
   const what = count > 0 ? `erased ${counted(count, 'line')}` : 'the last erasure of lines has finished';
-  return `${what}. The time and the source of each line stay, such as its pod's name and labels. Not reached: ${notReached.join('; ')}.`;
+  return `${what}. The time and the source of each line stay, such as its pod's name and labels. Not erased: ${notReached.join('; ')}.`;
 }
 
 export const inSourceText = (count: number): string =>

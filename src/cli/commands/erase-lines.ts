@@ -1,9 +1,11 @@
 // dlog erase --matching. It finds the lines, sends their offsets to the loggers, waits for the erasure, and reads the lines back.
+
 import { ClientError, type ErasureState } from '../../client/index.ts';
 import type { PartitionLines } from '../../contract/erasure.ts';
 import { clusterOf, confirm } from '../confirm.ts';
 import { type CommandContext, deadlineOf } from '../context.ts';
 import { CliError } from '../failures.ts';
+import { counted } from '../numbers.ts';
 import { jsonLine, line } from '../output.ts';
 import {
   countsOf,
@@ -19,9 +21,9 @@ import { besidesTimes } from './erase-records.ts';
 import { type Found, findLines, topicsNow } from './erase-search.ts';
 import { type Contains, readSecret } from './erase-secret.ts';
 import { checkTable, eraseInTable, eraseLinesInTable, linesInTable } from './erase-table.ts';
-import { counted, tableEffectsOf } from './erase-text.ts';
+import { tableEffectsOf } from './erase-text.ts';
 import { finished } from './erase-wait.ts';
-import { noteHints, type SearchContext, showingQueryErrors } from './matching.ts';
+import { noteHints, type SearchContext, showingQueryErrors, topicsText } from './matching.ts';
 
 interface Options {
   readonly since?: number;
@@ -51,7 +53,7 @@ export async function eraseMatching(given: CommandContext<Options>, query: strin
   const plan = await ofLeader(client.lineErasurePlan(request, { signal: deadlineOf(context) }));
   const effects = [...lineEffectsOf(lines, plan), ...inTable];
   if (found.inSource > 0 && effects.length > 0)
-    effects.push(`leave a copy, and then fail: ${inSourceText(found.inSource)}`);
+    effects.push(`fail at the end, because a copy remains: ${inSourceText(found.inSource)}`);
   if (!invocation.json) noteFound(context, found);
   if (effects.length > 0) await confirm(context, { where: await clusterOf(context), effects });
   await requireSameLines(context, found.newest.values());
@@ -146,12 +148,12 @@ async function addTableLines(
 
 function noteFound(context: SearchContext<Options>, { lines, samples, hints, stillFound }: Found): void {
   const { terminal, matches } = context;
-  if (lines.size === 0) terminal.note(`dlog: nothing matches in the topics ${matches.topics?.join(', ')}`);
+  if (lines.size === 0) terminal.note(`dlog: nothing matches in ${topicsText(matches.topics ?? [])}`);
   else terminal.note(`Found ${counted(lines.size, 'line')}${samples.length > 0 ? ', such as:' : '.'}`);
   for (const sample of samples) terminal.note(sampleText(sample));
   if (stillFound > 0)
     terminal.note(
-      `dlog: the query also finds ${counted(stillFound, 'line')} whose text is gone; an erasure keeps the source, such as a pod's name and labels`,
+      `dlog: the query also finds ${counted(stillFound, 'line')} whose text is already erased; an erasure keeps the source, such as a pod's name and labels`,
     );
   noteHints(context, [...hints.values()]);
 }

@@ -23,7 +23,7 @@ const TOPICS_PER_CHECK = 40;
 /** The other hints may quote a part of a line. */
 const HINTS_WITHOUT_TEXT = ['unknown-field', 'foreign-syntax', 'higher-level', 'deleted-period'];
 const OTHER_WAYS =
-  "select other topics with --topic, such as --topic 'pods*'. For this topic, use dlog erase TOPIC with --through, after tombstones, or after deleting it: docs/reference/erasure.md";
+  "select other topics with --topic, such as --topic 'pods*'. To erase from this topic, run dlog erase TOPIC with --through, or run it after you write tombstones or delete the topic: docs/reference/erasure.md";
 
 export interface Sample {
   readonly topic: string;

@@ -1,8 +1,10 @@
 // What dlog erase says before it asks, and when it is done.
+
 import type { ErasurePlan, ErasureState } from '../../client/index.ts';
 import type { TableSurvey } from '../../export/index.ts';
 import { offsetsText } from '../../lib/spans.ts';
 import { grouped } from '../../lib/text.ts';
+import { counted } from '../numbers.ts';
 
 const FILES_SHOWN = 5;
 export const OUT_OF_REACH = [
@@ -10,12 +12,9 @@ export const OUT_OF_REACH = [
   "removed members' volumes",
   'snapshots',
   "a bucket's replicas and soft-deleted objects (Google keeps those for seven days by default)",
-  'old versions in a Google bucket whose settings the keys may not read',
+  'old versions in a Google bucket whose settings the access keys cannot read',
   'and other tables until their next export',
 ];
-
-export const counted = (count: number, noun: string): string =>
-  `${grouped(count)} ${noun}${count === 1 ? '' : 's'}`;
 
 const nameOf = ({ topic, partitions }: ErasurePlan, partition: number): string =>
   partitions.length > 1 ? `partition ${partition} of ${topic}` : topic;
@@ -31,11 +30,11 @@ export function effectsOf(plan: ErasurePlan): string[] {
   const effects: string[] = [];
   if (hasDeleted(plan))
     effects.push(
-      `erase all records of the deleted topic ${plan.topic}${plan.partitions.length > 0 ? ', which is not the present one' : ''}`,
+      `erase all records of the deleted topic ${plan.topic}${plan.partitions.length > 0 ? ', but not of the current topic with that name' : ''}`,
     );
   if (plan.deletedBelow > 0 && plan.deletedIds.length === 0)
     effects.push(
-      `trust that there was a topic ${plan.topic}, which the log does not remember: check the name`,
+      `assume that a topic ${plan.topic} once existed, although the log has no record of it: check the name`,
     );
   for (const { partition, first, erased, expired, tombstonesBelow } of plan.partitions) {
     const name = nameOf(plan, partition);
@@ -44,7 +43,7 @@ export function effectsOf(plan: ErasurePlan): string[] {
       effects.push(`delete ${offsetsText([{ from: first, to }])} of ${name}, which can still be read`);
     if (to > 0)
       effects.push(
-        `erase ${offsetsText(erased)} of ${name}, also in tables; records from offset ${Math.max(first, to)} on stay`,
+        `erase ${offsetsText(erased)} of ${name}, also in tables; records from offset ${Math.max(first, to)} onwards are kept`,
       );
     if (expired.length > 0) effects.push(`leave the expired ${offsetsText(expired)} of ${name} in tables`);
     if (tombstonesBelow > 0)
@@ -61,7 +60,7 @@ export function backupEffectsOf(plan: Pick<ErasurePlan, 'backups' | 'remaining'>
   const [own, ...origins] = plan.backups;
   if (own)
     effects.push(
-      `replace ${counted(own.count, 'backup')} in ${own.url} by a new one, so no topic's earlier state can be restored`,
+      `replace ${counted(own.count, 'backup')} in ${own.url} with a new one, so no topic's earlier state can be restored`,
     );
   for (const { url, count } of origins)
     effects.push(
@@ -70,7 +69,7 @@ export function backupEffectsOf(plan: Pick<ErasurePlan, 'backups' | 'remaining'>
   return [...effects, 'delete all logs in quarantine', ...plan.remaining.map(leaving)];
 }
 
-export const leaving = (copy: string): string => `leave a copy, and then fail: ${copy}`;
+export const leaving = (copy: string): string => `fail at the end, because a copy remains: ${copy}`;
 
 export function tableEffectsOf(table: string, { whole, partly, keyed, remaining }: TableSurvey): string[] {
   const listed = (keys: readonly string[], effect: (files: string) => string): string[] => [
@@ -94,7 +93,7 @@ export function resultOf({ topic, below }: ErasureState, plan: ErasurePlan | nul
   if (below.length === 0) erased.push(`${topic} (no such topic now)`);
   if (isTrimmed) erased.push(`${topic} below offset ${below.join(', ')}`);
   if (below.length > 0 && plan && hasDeleted(plan))
-    erased.push(`the deleted topic ${topic} (not the present one)`);
+    erased.push(`the deleted topic ${topic} (not the current topic with that name)`);
   if (plan && hasTombstones(plan)) {
     erased.push(`the records that tombstones have deleted in ${topic}`);
     left.push('the keys of tombstones that compaction has not removed yet');
@@ -108,5 +107,5 @@ export function resultOf({ topic, below }: ErasureState, plan: ErasurePlan | nul
       left.push(`the expired ${offsetsText(expired)} of ${nameOf(plan, partition)} in tables (see --from)`);
   left.push("nodes' log files", "the collector's state files");
   const what = erased.join(' and ') || `the deleted records of ${topic}`;
-  return `erased ${what}. Not reached: ${[...left, ...OUT_OF_REACH].join(', ')}.`;
+  return `erased ${what}. Not erased: ${[...left, ...OUT_OF_REACH].join(', ')}.`;
 }

@@ -146,7 +146,7 @@ async function begin(context: CommandContext<Options>, topic: string): Promise<B
   const effects = effectsOf(plan);
   if (table !== undefined) effects.push(...tableEffectsOf(table, await checkTable(context, table, plan)));
   if (plan.isRepeat && !invocation.json)
-    terminal.note(`nothing was deleted in ${topic} since its last erasure, so no new one begins`);
+    terminal.note(`nothing was deleted in ${topic} since its last erasure, so no new erasure is started`);
   if (effects.length > 0) await confirm(context, { where: await clusterOf(context), effects });
   if (through !== undefined && through >= (plan.partitions[partition]?.first ?? 0))
     await client.deleteRecords(topic, through + 1, { partition, signal: deadlineOf(context) });

@@ -180,7 +180,9 @@ function memberProblems(view: Status): string[] {
   if (missing.length > 0) return [`not connected: ${missing.map(({ id }) => id).join(', ')}`, ...atRisk];
   // A connected member counts only once the leader has compared their logs. On Kubernetes, one node may hold all that can be spared.
   const spare = Math.floor((members.length - 1) / 2);
-  return lossesOf(view) < spare ? ['a connected member does not take part yet', ...atRisk] : [];
+  return lossesOf(view) < spare
+    ? ['a connected member does not count towards the majority yet', ...atRisk]
+    : [];
 }
 
 /** These are found above at once. */

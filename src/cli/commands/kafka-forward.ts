@@ -47,7 +47,7 @@ async function forward(context: CommandContext<{ port: number }>): Promise<void>
   const dial = dialer(context, urls[0]?.protocol === 'https:');
   await Promise.any(bootstrap.map((address) => probe(dial(address), deadlineOf(context)))).catch(
     ({ errors: [cause] }) => {
-      throw new CliError('kafka-no-answer', `no logger serves Kafka's clients: ${messageOf(cause)}`, {
+      throw new CliError('kafka-no-answer', `no logger serves Kafka clients: ${messageOf(cause)}`, {
         cause,
       });
     },

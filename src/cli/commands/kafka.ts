@@ -10,6 +10,7 @@ import { deadlineSignal } from '../../lib/deadline.ts';
 import { type CommandContext, deadlineOf, type Given } from '../context.ts';
 import { example, type Parent, runs } from '../definition.ts';
 import { CliError } from '../failures.ts';
+import { counted } from '../numbers.ts';
 import { hostPort } from '../option-values.ts';
 import { jsonLine, line, table } from '../output.ts';
 import { addForwardCommand } from './kafka-forward.ts';
@@ -38,7 +39,7 @@ interface Visit {
   readonly self: number;
   readonly nodes: readonly (HostPort & { readonly nodeId: number })[];
   readonly topic: string;
-  /** Its node id; null if none is known, or if it does not serve Kafka's clients. */
+  /** Its node id; null if none is known, or if it does not serve Kafka clients. */
   readonly leader: number | null;
 }
 
@@ -88,9 +89,12 @@ async function checkKafka(context: CommandContext, address: string): Promise<voi
   );
   const failed = nodes.filter(({ problem }) => problem !== null).length;
   if (failed > 0)
-    throw new CliError('kafka-addresses', `clients here cannot use ${failed} of ${nodes.length} loggers`);
+    throw new CliError(
+      'kafka-addresses',
+      `clients here cannot use ${failed} of ${counted(nodes.length, 'logger')}`,
+    );
   if (leader === null)
-    throw new ClientError('no-leader', 'no leader serves Kafka’s clients', { outcome: 'refused' });
+    throw new ClientError('no-leader', 'no leader serves Kafka clients', { outcome: 'refused' });
 }
 
 const nodeTable = (nodes: readonly NodeReport[], leader: number | null): string =>
@@ -124,7 +128,7 @@ async function firstVisit(
     });
   } catch (cause) {
     if (cause instanceof ClientError) throw cause;
-    throw new CliError('kafka-no-answer', `${address} does not serve Kafka's clients: ${problemOf(cause)}`, {
+    throw new CliError('kafka-no-answer', `${address} does not serve Kafka clients: ${problemOf(cause)}`, {
       cause,
     });
   }
@@ -177,7 +181,7 @@ const loginError = (message: string): ClientError =>
   new ClientError('unauthorized', message, { outcome: 'refused' });
 
 const PROBLEMS: Readonly<Record<string, string>> = {
-  ABORT_ERR: 'no answer in time',
+  ABORT_ERR: 'no response in time',
   EAI_AGAIN: 'unknown host',
   ECONNREFUSED: 'connection refused',
   ENOTFOUND: 'unknown host',

@@ -30,7 +30,7 @@ export async function lineFilterOf(
     try {
       return RE2JS.compile(source, RE2JS.MULTILINE);
     } catch (cause) {
-      throw new CliError('usage', `${flag} takes an RE2 expression: ${messageOf(cause)}`, { cause });
+      throw new CliError('usage', `${flag} takes an RE2 regular expression: ${messageOf(cause)}`, { cause });
     }
   };
   const included = include.map((source) => compile('--include', source));

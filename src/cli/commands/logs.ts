@@ -101,7 +101,7 @@ export function addLogsCommand(dlog: Parent): void {
 function check({ options, global }: Given<LogsOptions>): string | null {
   if (options.plain && global.json) return 'logs takes --plain or --json, not both';
   return global.cluster && !global.consul
-    ? "select Kubernetes' cluster with --context, or a remote cluster with --from-cluster"
+    ? 'select the Kubernetes cluster with --context, or a remote cluster with --from-cluster'
     : null;
 }
 
@@ -237,7 +237,9 @@ async function explainName(context: matching.SearchContext, hasMatches: boolean)
     if (!terminal.signal.aborted) terminal.note(`hint: ${expression} selects all pods that contain ${word}`);
   }
   if (!hasMatches)
-    terminal.note('hint: the first word names a pod; to search all pods for it, write . before it');
+    terminal.note(
+      'hint: the first argument is read as a pod name; to search all pods for that word, put a . argument before it',
+    );
 }
 
 /** A run has ended if a later one has written a line, or if it has the Event with an exit code. */

@@ -108,7 +108,7 @@ export async function showingQueryErrors<Result>(
 export const checkTimes = ({
   options: { since = 0, until = Number.POSITIVE_INFINITY },
 }: Given<MatchOptions>): string | null =>
-  until < since ? '--until is before --since: of two ages, --since takes the greater' : null;
+  until < since ? '--until is before --since: if both are ages, --since must be the larger one' : null;
 
 const ALL_PODS = `${PODS_TOPIC}*`;
 
@@ -201,6 +201,10 @@ export function noteDeletion({ terminal }: SearchContext, hints: readonly Search
   terminal.note(`hint: ${deletion.detail}`);
 }
 
+/** A prefix such as `pods*` stands for several topics. */
+export const topicsText = (names: readonly string[]): string =>
+  `the ${names.length === 1 && !names[0]?.endsWith('*') ? 'topic' : 'topics'} ${names.join(', ')}`;
+
 /** For a search without a match: gives the likely reasons. Only after a complete one does it say that nothing matches. */
 export async function noteNoMatch(
   context: SearchContext,
@@ -211,10 +215,13 @@ export async function noteNoMatch(
   if (!complete) return noteHints(context, hints);
   const names = matches.topics?.join(', ');
   // A pattern leaves out the topics that the caller may not read, which must not look like an empty log.
-  const topics = names && `the topics ${names}${names.includes('*') ? ' that you may read' : ''}`;
+  const topics =
+    names && `${topicsText(matches.topics ?? [])}${names.includes('*') ? ' that you may read' : ''}`;
   const namespace =
-    invocation.podNamespaces.length === 0 ? '' : `the namespace ${invocation.podNamespaces.join(', ')} of `;
-  const kept = deletionIn(hints) || withDeletion.has(terminal) ? 'the kept lines of ' : '';
+    invocation.podNamespaces.length === 0
+      ? ''
+      : `the ${invocation.podNamespaces.length === 1 ? 'namespace' : 'namespaces'} ${invocation.podNamespaces.join(', ')} of `;
+  const kept = deletionIn(hints) || withDeletion.has(terminal) ? 'the retained lines of ' : '';
   terminal.note(
     `dlog: nothing matches in ${kept}${namespace}${topics ?? invocation.client.topic ?? 'the default topic'}`,
   );

@@ -69,7 +69,7 @@ const linkIn = ([first = '']: readonly string[]): URL | null =>
 
 const checkLink = ({ operands, options }: Given<Options>): string | null =>
   linkIn(operands) !== null && (operands.length > 1 || narrows(options))
-    ? 'a link has its own query, period and topics: give it alone, in quotes'
+    ? 'a link already contains its query, time range and topics: pass only the link, in quotes'
     : null;
 
 /** As the page's address has it. */
@@ -100,7 +100,7 @@ async function serve(context: CommandContext<Options>, search: string): Promise<
     const url = `http://${HOST}:${(server.address() as AddressInfo).port}${proxy.prefix}/${search}`;
     terminal.out(invocation.json ? jsonLine({ url }) : line(url));
     if (!invocation.json)
-      terminal.note('dlog: this address has your rights; to share a search, use Copy link');
+      terminal.note('dlog: this address grants your permissions; to share a search, use Copy link');
     const [opener, ...before] = OPENERS[process.platform] ?? ['xdg-open'];
     if (terminal.isScreen && !invocation.json)
       spawn(opener, [...before, url], { stdio: 'ignore', detached: true })

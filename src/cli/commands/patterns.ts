@@ -77,7 +77,7 @@ async function printTroubleFirst(context: SearchContext, placeOf?: PlaceOf): Pro
     if (!(error instanceof ClientError)) throw error;
     // The query does more than select workloads.
     if (error.code === 'invalid-query') return undefined;
-    terminal.note(`dlog: trouble is unknown: ${error.message}`);
+    terminal.note(`dlog: cannot list the failing workloads: ${error.message}`);
     return undefined;
   });
   if (found === undefined || found.matches === 0) return;
@@ -110,7 +110,7 @@ export async function patterns(context: SearchContext<PatternsOptions>, placeOf?
     const [first] = 'changes' in found ? found.changes : found.patterns;
     if (terminal.isScreen && first !== undefined)
       terminal.note(
-        `hint: in dlog search, ${quoted(first.query)} finds the first of these${changed ? '' : '; NOT before it hides it'}`,
+        `hint: in dlog search, ${quoted(first.query)} finds the first of these${changed ? '' : '; put NOT before it to exclude that pattern'}`,
       );
   }
   requireComplete(found);
@@ -194,7 +194,7 @@ function notesOf(found: Found): string[] {
     all > length &&
       `these are ${grouped(length)} of ${grouped(all)}${exact ? '' : ' or more'} patterns; --limit prints more`,
     isSampled &&
-      'counts are estimates from a sample, and rare patterns may be missing; narrow the search for exact ones',
+      'counts are estimates from a sample, and rare patterns may be missing; narrow the search for exact counts',
     !exact && !isSampled && 'there are too many different patterns, so counts may be too low',
   ].filter((note) => note !== false);
 }

@@ -28,9 +28,13 @@ function kubectlTermsFor(given: string): string | null {
   const word = given.replace(/^(\w+)(?:\.v1)?(?:\.apps|\.batch|\.)?(?=\/)/, (_, kind) => kind.toLowerCase());
   const [, resource = '', name] = RESOURCE.exec(word) ?? [];
   if (/^(svc|services?)$/.test(resource))
-    throw new CliError('usage', `lines do not name the Services of their pods, so ${given} selects none`, {
-      hint: `give its selector with -l: kubectl get ${given} -o wide shows it`,
-    });
+    throw new CliError(
+      'usage',
+      `${given} cannot select log lines, because they do not record the Services of their pods`,
+      {
+        hint: `give its selector with -l: kubectl get ${given} -o wide shows it`,
+      },
+    );
   return /^(r[sc]|replicasets?|replicationcontrollers?)$/.test(resource)
     ? `pod:=${name}-?????`
     : termsFor(word);
@@ -43,7 +47,7 @@ export function excluding(field: 'container' | 'pod', flag: string, expression: 
   if (!/^(?:[^/\\]|\\.)+$/.test(expression))
     throw new CliError(
       'usage',
-      `${flag} has ${JSON.stringify(expression)}: expected an expression for ${field}s' names`,
+      `${flag} has ${JSON.stringify(expression)}: expected a regular expression for ${field} names`,
     );
   return `NOT ${field}:/${expression}/`;
 }

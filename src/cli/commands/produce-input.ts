@@ -42,7 +42,9 @@ With --non-blocking, dlog keeps reading until its input ends, so it never blocks
     .option('--file <file>', 'read this file instead of stdin')
     .addOption(topicOption())
     .addOption(
-      partitionOption('that of each --json-input row, or else 0; a key needs one if there are several'),
+      partitionOption(
+        'the partition of each --json-input row, or else 0; required with a key if the topic has several partitions',
+      ),
     )
     .addOption(new Option('--key <key>', 'key to set on every record').argParser(utf8))
     .addOption(
@@ -105,7 +107,7 @@ async function jsonValuesIn(file: string, refuse: (problem: string) => Error): P
   const { size } = await stat(file);
   const head = size > 0 ? (await read(HEAD_BYTES)).toString() : '';
   if (size > BODY_MAX_BYTES && /^\s*\[\s*\n/.test(head))
-    throw refuse("is too large an array: use jq -c '.[]'");
+    throw refuse("is a JSON array that is too large: split it into lines with jq -c '.[]'");
   if (size > BODY_MAX_BYTES || !/^\s*(\[\s*([[{"]|[\d.-]+\s*,)|\{\s*\n)/.test(head)) return [];
   const [text, values] = [await read(size), [] as Buffer[]];
   if (atOnce(isJson(text))) atOnce(splitJson(text, (value) => values.push(value)));

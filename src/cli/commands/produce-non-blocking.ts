@@ -1,11 +1,13 @@
 // dlog produce --non-blocking: for the end of a pipe. The program that writes into it dies of SIGPIPE if dlog ends, and hangs if dlog
 // stops reading. So dlog reads to the end whatever happens, and drops what it cannot store.
+
 import type { Readable } from 'node:stream';
 import { Shipper } from '../../client/internal.ts';
 import { grouped } from '../../lib/text.ts';
 import { textIn } from '../../lib/text-input.ts';
 import type { CommandContext } from '../context.ts';
 import { CliError } from '../failures.ts';
+import { counted } from '../numbers.ts';
 import { jsonLine } from '../output.ts';
 
 /** A writer that is faster than the loggers is slowed down, but only while they answer within this time. */
@@ -17,7 +19,7 @@ const LAST_SEND_MS = 3000;
 
 export async function produceNonBlocking({ invocation, options, terminal }: CommandContext): Promise<void> {
   if (invocation.operands.some((text) => text !== '-'))
-    throw new CliError('usage', '--non-blocking reads stdin, and takes no texts');
+    throw new CliError('usage', '--non-blocking reads stdin, and takes no text arguments');
   const onProblem = (text: string): void => {
     if (!invocation.json) terminal.note(`dlog: ${text}`);
   };
@@ -43,7 +45,11 @@ export async function produceNonBlocking({ invocation, options, terminal }: Comm
     terminal.note(`${grouped(shipped.stored)} ${shipped.stored === 1 ? 'record' : 'records'} acknowledged`);
   if (fault !== null) throw fault.error;
   const lost = shipped.dropped + shipped.unconfirmed;
-  if (lost > 0) throw new CliError('lines-dropped', `${grouped(lost)} lines were not acknowledged`);
+  if (lost > 0)
+    throw new CliError(
+      'lines-dropped',
+      `${counted(lost, 'line')} ${lost === 1 ? 'was' : 'were'} not acknowledged`,
+    );
 }
 
 /** Aborts `delayMs` after `signal`. */

@@ -23,13 +23,14 @@ export function addProduceCommand(dlog: Parent): void {
 
 function checkProduce({ operands: texts, options }: Given<ProduceOptions>): string | null {
   const { file, delimiter, whole, jsonInput } = options;
-  if (file !== undefined && texts.length > 0) return 'produce takes texts or --file, not both';
+  if (file !== undefined && texts.length > 0) return 'produce takes text arguments or --file, not both';
   const split = delimiter !== undefined ? '--delimiter' : whole ? '--whole' : jsonInput && '--json-input';
-  if (split && texts.some((text) => text !== '-')) return `${split} is for stdin or --file, not for texts`;
-  if (texts.includes('-') && texts.length > 1) return 'produce takes texts or - for stdin, not both';
+  if (split && texts.some((text) => text !== '-'))
+    return `${split} is for stdin or --file, not for text arguments`;
+  if (texts.includes('-') && texts.length > 1) return 'produce takes text arguments or - for stdin, not both';
   // Node.js has already replaced invalid UTF-8.
   if (texts.some((text) => text.includes('\ufffd')))
-    return 'a text is not UTF-8, or contains U+FFFD: send such bytes through stdin or --file';
+    return 'an argument is not UTF-8, or contains U+FFFD: send such bytes through stdin or --file';
   return null;
 }
 

@@ -83,7 +83,7 @@ async function rebuild(context: CommandContext<RebuildOptions>, loggerId: string
   await using client = clientOf(context, target);
   const signal = deadlineOf(context);
   await client.rebuildRegister({ empty, ignoreBackup, signal });
-  await showLeader({ ...context, client }, signal, 0, `${loggerId} has written the register`);
+  await showLeader({ ...context, client }, signal, 0, `${loggerId} has recreated the register in Consul`);
 }
 
 function effectsOfRebuild(status: Status, { empty, ignoreBackup }: RebuildOptions): string[] {

@@ -54,7 +54,7 @@ async function restore(context: CommandContext<RestoreOptions>, directory: strin
     approve(state) {
       // The directory does not record its cluster's name, but the address shows it.
       const member = state.value.members.find((one) => one.uid === state.uid);
-      const owner = member ? `${member.id} at ${member.peer}` : 'a logger that was no member';
+      const owner = member ? `${member.id} at ${member.peer}` : 'a logger that was not a member';
       const effects = [
         `replace the uid ${state.uid} of ${owner}, and keep its log`,
         'make it a new member, which has no vote until it has caught up with a leader',

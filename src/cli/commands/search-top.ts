@@ -1,7 +1,9 @@
 // dlog search --highest and --lowest. The loggers must look at every match first, so this runs to its end as statistics do.
+
 import type { SearchTop, TopOptions } from '../../client/index.ts';
 import { grouped } from '../../lib/text.ts';
 import { CliError } from '../failures.ts';
+import { counted } from '../numbers.ts';
 import { countToEnd, requireComplete } from './counting.ts';
 import { noteHints, noteNoMatch, type SearchContext } from './matching.ts';
 
@@ -27,7 +29,7 @@ export async function printTop(
   else if (!invocation.json) {
     if (measured < matches)
       terminal.note(
-        `dlog: ${grouped(matches - measured)} of ${grouped(matches)} matches have no ${field} that could be measured`,
+        `dlog: ${grouped(matches - measured)} of ${counted(matches, 'match', 'matches')} ${matches - measured === 1 ? 'has' : 'have'} no ${field} that could be measured`,
       );
     noteHints(context, top.hints);
   }

@@ -167,7 +167,11 @@ async function search(context: SearchContext<SearchOptions>): Promise<void> {
   const { options, afterC: word } = context.invocation;
   const { format, follow, plain, highest, lowest, last } = options;
   if (word !== undefined && context.typed.at > 0)
-    await refuseContainer(context, word, `here -c counts: write --count, or dlog logs -c ${word}`);
+    await refuseContainer(
+      context,
+      word,
+      `in dlog search, -c means --count; to select a container, use dlog logs -c ${word}`,
+    );
   if (options.count) return await count(context);
   const form = { template: format ?? null, isPlain: plain === true };
   const searched = namesFields(format)
@@ -266,7 +270,7 @@ async function printAndFollow(print: Print, context: SearchContext<SearchOptions
 export async function printNew(from: ClientSearch, print: Print, context: SearchContext): Promise<void> {
   const onGap = (gap: SearchHint | null): void =>
     context.terminal.note(
-      gap ? `dlog: lines are missing: ${gap.detail}` : 'dlog: new lines come from all topics now',
+      gap ? `dlog: lines are missing: ${gap.detail}` : 'dlog: new lines arrive from all topics again',
     );
   const wanted = { ...context.matches, ...from, onGap, signal: context.terminal.signal };
   for await (const record of context.client.followSearch(wanted)) await print([record]);

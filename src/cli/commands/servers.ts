@@ -41,7 +41,11 @@ export function addMcpCommand(dlog: Parent): void {
 /** bin/dlog.js runs `start` and `serve` itself, unless dlog's options come with them. The image does not contain it. */
 async function misplacedServer({ invocation: { command } }: CommandContext): Promise<void> {
   const hint = `write dlog ${command} first, and see dlog ${command} --help`;
-  throw new CliError('usage', `${command} takes none of the common options, and does not run in the image`, {
-    hint,
-  });
+  throw new CliError(
+    'usage',
+    `${command} takes none of the global options, and is not available in the container image`,
+    {
+      hint,
+    },
+  );
 }

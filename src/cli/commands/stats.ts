@@ -31,7 +31,7 @@ type Numbers = Omit<SearchStats['groups'][number], 'by' | 'buckets'>;
 
 function percent(text: string): number {
   if (/^\d{1,3}(\.\d{1,4})?$/.test(text) && Number(text) <= 100) return Number(text);
-  throw new InvalidArgumentError('Expected percents such as 50,99.9.');
+  throw new InvalidArgumentError('Expected percentiles such as 50,99.9.');
 }
 
 function sort(text: string): Sort {
@@ -122,7 +122,7 @@ function checkStats(given: Given<StatsOptions>): string | null {
   if (by.length > 5 || (percentiles?.length ?? 0) > 9)
     return 'stats takes at most 5 fields in --by, and 9 percentiles';
   if (by.length > 0 && limit * buckets > POINTS_MAX)
-    return `--limit times --buckets may be ${grouped(POINTS_MAX)} at most`;
+    return `--limit multiplied by --buckets must not exceed ${grouped(POINTS_MAX)}`;
   return null;
 }
 
@@ -277,7 +277,8 @@ function notesOf(
   return [
     groupCount > groups.length &&
       `these are ${grouped(groups.length)} of ${grouped(groupCount)}${exact ? '' : ' or more'} groups; --limit prints more`,
-    unmeasured > 0 && `${grouped(unmeasured)} of these records have no ${field} that could be measured`,
+    unmeasured > 0 &&
+      `${grouped(unmeasured)} of these records ${unmeasured === 1 ? 'has' : 'have'} no ${field} that could be measured`,
     !exact && `there are too many different values, so ${inexactText(groups)}`,
     distinctError > 0 && `numbers with ~ are estimates, within ${shareText(distinctError)} of the exact ones`,
     percentileError > 0 &&

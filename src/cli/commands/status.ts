@@ -58,7 +58,12 @@ function statusText(status: Status): string {
     ['format', `level ${format.level}; this version reads up to ${format.max}`],
     ...(status.bucket ? [['bucket', bucketText(status.bucket)]] : []),
     ...(status.outdatedIndexBlocks
-      ? [['index', `${status.outdatedIndexBlocks} outdated blocks remain to be rebuilt`]]
+      ? [
+          [
+            'index',
+            `${status.outdatedIndexBlocks} outdated ${status.outdatedIndexBlocks === 1 ? 'block remains' : 'blocks remain'} to be rebuilt`,
+          ],
+        ]
       : []),
     ['consul', reached],
     ...(label.enabled ? [['label', label.inSync ? `${label.observed}` : `out of sync: ${label.error}`]] : []),

@@ -60,7 +60,7 @@ export class TailGroup implements AsyncDisposable {
     const { invocation, terminal } = this.#context;
     if (!invocation.json)
       terminal.note(
-        `dlog: offsets ${committed} to ${first - 1} of partition ${partition} were deleted unread`,
+        `dlog: offsets ${committed} to ${first - 1} of partition ${partition} were deleted before the group read them`,
       );
     return 'earliest';
   }

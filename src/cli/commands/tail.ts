@@ -79,7 +79,7 @@ const tailCommand = (dlog: Parent) =>
         .conflicts(['last', 'since']),
     )
     .addOption(topicOption())
-    .addOption(partitionOption('all; offsets and --last then apply to each'))
+    .addOption(partitionOption('all; offsets and --last then apply to each partition'))
     .addHelpText('after', `\n${formatHelp()}`)
     .addHelpText(
       'after',
@@ -98,8 +98,8 @@ function formatHelp(): string {
   return `Fields of --format:
 ${fields.join('\n')}
 
-It may contain \\n, \\r, \\t, \\0 and \\\\. A line end is added, unless it ends with such a control
-character.`;
+The template can contain \\n, \\r, \\t, \\0 and \\\\. A newline is added unless the template ends with
+such a control character.`;
 }
 
 const check = ({ options }: Given<TailOptions>): string | null =>

@@ -15,7 +15,7 @@ export async function takeOver(
 ): Promise<void> {
   const { invocation, terminal } = context;
   const tables = await import('../../export/index.ts');
-  const noTable = new CliError('failed', `${to} has no files of a table, so nothing was taken over`, {
+  const noTable = new CliError('failed', `${to} contains no table, so nothing was taken over`, {
     hint: 'check --to; a new table needs no takeover',
   });
   const isInBucket = to.startsWith('s3://');
@@ -36,7 +36,7 @@ export async function takeOver(
 const effectsOf = ({ release, log, added, removed }: Takeover): string[] => [
   ...removed.map(({ from, to }) => `take the files of ${from} away from ${to}`),
   ...added.flatMap(({ from }) => [
-    `give ${log} of the cluster ${release} the files of ${from}, whose own export then fails`,
+    `give ${log} of the cluster ${release} the files of ${from}, whose own exports will then fail`,
     `let the next export remove the rows that ${from} got after the restored backup`,
   ]),
 ];

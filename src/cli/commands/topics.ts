@@ -100,7 +100,9 @@ const checkAlter = ({ options }: Given<AlterOptions>): string | null =>
 /** Says so if some may be missing. */
 function topicsOf(context: CommandContext, usage: boolean): Promise<readonly TopicInfo[]> {
   const onPartial = (): void =>
-    context.terminal.note('dlog: this list is incomplete: Kubernetes has not decided about some topics');
+    context.terminal.note(
+      'dlog: this list is incomplete: Kubernetes has not yet decided whether you may read some topics',
+    );
   return context.client.topics({ usage, onPartial, signal: deadlineOf(context) });
 }
 
@@ -145,7 +147,7 @@ async function createTopics(
     );
     if (lacksPartitions || lacksSetting)
       terminal.note(
-        `${name} has other partitions or settings than were asked for: see dlog topics describe and dlog topics alter`,
+        `${name} has different partitions or settings than you requested: see dlog topics describe and dlog topics alter`,
       );
   }
   terminal.out(invocation.json ? jsonLine({ topics }) : tableOf(topics));

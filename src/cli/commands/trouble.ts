@@ -144,7 +144,10 @@ export function printTrouble(
   placeOf?: PlaceOf,
 ): void {
   const { podNamespaces } = invocation;
-  const where = podNamespaces.length === 0 ? '' : ` in the namespace ${podNamespaces.join(', ')}`;
+  const where =
+    podNamespaces.length === 0
+      ? ''
+      : ` in the ${podNamespaces.length === 1 ? 'namespace' : 'namespaces'} ${podNamespaces.join(', ')}`;
   const groups = terminal.isScreen ? groupsByCause(found.trouble) : found.trouble.map((row) => [row]);
   terminal.out(groups.flatMap((group) => groupLinesOf(group, placeOf).map(line)).join(''));
   terminal.note(`${found.title}${where}. ${found.checked}`);

@@ -71,7 +71,7 @@ export class KubeLoggers {
     try {
       // This runs the plugin before any call, so that its failure is not taken for the API server's.
       await api.credentials().catch((cause: unknown) => {
-        const problem = signal.aborted ? 'it did not end within --timeout' : messageOf(cause).trim();
+        const problem = signal.aborted ? 'it did not finish within --timeout' : messageOf(cause).trim();
         const hint = 'log in with kubectl get pods, or increase --timeout';
         throw new CliError('kube-config', `the kubeconfig's login failed: ${problem}`, { cause, hint });
       });
@@ -171,7 +171,7 @@ export class KubeLoggers {
       await this.#lookUp();
       pod = podOf(host, this.#pods);
     }
-    if (pod === null) throw new Error(`no logger's pod in namespace ${namespace} has the address ${host}`);
+    if (pod === null) throw new Error(`no logger pod in namespace ${namespace} has the address ${host}`);
     try {
       return await forward(clientNode, kubeConfig, { namespace, pod: pod.name, port }, signal);
     } catch (error) {

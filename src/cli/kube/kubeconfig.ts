@@ -65,5 +65,5 @@ export function loadFiles(kubeConfig: KubeConfig, paths = ''): void {
   kubeConfig.loadFromDefault();
   // The default of the package if it finds no kubeconfig.
   if (kubeConfig.getCurrentCluster()?.server === 'http://localhost:8080')
-    throw new NoKubeconfig('kube-config', 'there is no kubeconfig: neither $KUBECONFIG nor ~/.kube/config');
+    throw new NoKubeconfig('kube-config', 'there is no kubeconfig in $KUBECONFIG or ~/.kube/config');
 }

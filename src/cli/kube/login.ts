@@ -41,7 +41,7 @@ export async function logIn(
   } catch (cause) {
     if (!(cause instanceof ApiServerError)) throw cause;
     if (!isRefusal(cause)) throw new CliError('kube-unreachable', cause.message, { cause });
-    const hint = `with a certificate, a password, a proxy such as Rancher or an impersonation, the loggers cannot check who you are. Administrators need the right to create serviceaccounts/token for ${account}. Others set DLOG_TOKEN=$(kubectl create token ACCOUNT --audience ${AUDIENCE}) for a ServiceAccount that may read their pods' logs`;
+    const hint = `the loggers cannot check who you are if you log in with a certificate, a password, impersonation or a proxy such as Rancher. Administrators need permission to create serviceaccounts/token for ${account}. Other users can set DLOG_TOKEN=$(kubectl create token ACCOUNT --audience ${AUDIENCE}) for a ServiceAccount that may read their pod logs`;
     throw new CliError('kube-refused', cause.message, { cause, hint });
   }
 }

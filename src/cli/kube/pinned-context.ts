@@ -29,9 +29,13 @@ export async function pinContext(
 export function holdTo(kubeConfig: KubeConfig, { name, namespace, server, authority }: PinnedContext): void {
   const now = currentOf(kubeConfig);
   if (now.server !== server || now.authority !== authority)
-    throw new CliError('kube-config', `the context ${name} names another cluster than when dlog started`, {
-      hint: 'put the kubeconfig back, or restart dlog to use the other cluster',
-    });
+    throw new CliError(
+      'kube-config',
+      `the context ${name} points to a different cluster than when dlog started`,
+      {
+        hint: 'restore the kubeconfig, or restart dlog to use the other cluster',
+      },
+    );
   kubeConfig.contexts = kubeConfig.contexts.map((each) =>
     each.name === name ? { ...each, namespace } : each,
   );

@@ -14,11 +14,15 @@ const NAME_SUFFIX = '-generated-admin-token';
 export async function generatedToken(api: ApiClient, name: string, signal: AbortSignal): Promise<string> {
   const { core, namespace } = await api.loaded();
   const secret = `Secret ${namespace}/${name}`;
-  const hint = `ask an administrator for a token or for the right to get the ${secret}. With a token, set DLOG_TOKEN and add --release ${namespace}/NAME`;
+  const hint = `ask an administrator for a token or for permission to get the ${secret}. With a token, set DLOG_TOKEN and add --release ${namespace}/NAME`;
   const notGenerated = (): CliError =>
-    new CliError('kube-refused', `the loggers' pods name ${JSON.stringify(name)}, not a generated token`, {
-      hint: `check who created the pods in namespace ${namespace}. For other loggers, add --release NAMESPACE/NAME`,
-    });
+    new CliError(
+      'kube-refused',
+      `the logger pods refer to the Secret ${JSON.stringify(name)}, which is not a generated token`,
+      {
+        hint: `check who created the pods in namespace ${namespace}. For other loggers, add --release NAMESPACE/NAME`,
+      },
+    );
   if (!name.endsWith(NAME_SUFFIX)) throw notGenerated();
   const { metadata, data } = await api
     .call('login', `read the loggers' token from the ${secret}`, signal, (options) =>

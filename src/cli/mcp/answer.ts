@@ -33,7 +33,9 @@ function fitted(given: readonly string[], maxBytes: number): string[] {
   const leftOut = texts.length - lines.length;
   if (sizes.some((size) => size > share))
     lines.push('Long rows are cut: a lower limit, or context with before=0 and after=0, shows more of each.');
-  return leftOut === 0 ? lines : [...lines, `${leftOut} more rows are left out: narrow the query.`];
+  return leftOut === 0
+    ? lines
+    : [...lines, `${leftOut} more ${leftOut === 1 ? 'row is' : 'rows are'} left out: narrow the query.`];
 }
 
 /** `output` and `notes` are what a command has printed to stdout and stderr. Indented lines belong to the row above them. */

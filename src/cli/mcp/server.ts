@@ -50,7 +50,8 @@ async function call(tool: Tool, given: unknown, session: Session, outer: Termina
     if (error) throw new CliError('usage', prettifyError(error), { hint: "see the tool's schema" });
     for (const name of tool.commands)
       await run(invocationOf(session, access, name, tool, input), terminal, retryLog);
-    if (output.length === 0 && input.since) notes.push(`this covered only the time --since ${input.since}`);
+    if (output.length === 0 && input.since)
+      notes.push(`the search covered only the time range of --since ${input.since}`);
   } catch (error) {
     failure = failureOf(error, { retryLog, timeoutMs: access?.timeoutMs ?? 0, writes: false });
     notes.unshift(failure.message, `hint: ${failure.hint}`);

@@ -27,20 +27,20 @@ const text = (description: string) => z.string().max(4096).describe(description)
 const count = (min: number, max: number, fallback: number) => z.int().min(min).max(max).default(fallback);
 
 const QUERY =
-  'Lucene: whole words, *parts*, "phrases", field:value, ms:>100, /regex/, OR, NOT. Such as workload:cart level:>=warn. Lines have namespace, workload, pod and container. Events of Kubernetes have stream:event, and crashes exit_code:*';
+  'Lucene query: whole words, *parts*, "phrases", field:value, ms:>100, /regex/, OR, NOT. Example: workload:cart level:>=warn. Lines have the fields namespace, workload, pod and container. stream:event finds Kubernetes Events, and exit_code:* finds crashes';
 const SCOPE = z.strictObject({
   query: text(QUERY),
-  namespace: text("Only this namespace's pods"),
-  since: text('An age such as 15m or 2d, or a time as in the answers').default('1h'),
-  until: text('As since'),
+  namespace: text('Only pods in this namespace'),
+  since: text('Start of the time range: an age such as 15m or 2d, or a time as in the results').default('1h'),
+  until: text('End of the time range, in the same format as since'),
   topic: text('A topic, or a prefix such as app-*; by default all'),
   limit: count(1, ROWS_MAX, 30),
 });
 const SEARCH = SCOPE.extend({
   order: z.enum(['newest', 'oldest']).optional(),
   highest: text('Instead of order: a numeric field, such as duration, whose highest values come first'),
-  lowest: text('As highest'),
-  cursor: text('From the previous answer; keep the other arguments'),
+  lowest: text('Like highest, but the lowest values come first'),
+  cursor: text('The cursor from the previous result; keep the other arguments'),
 });
 /** llama.cpp compiles a schema's pattern into a grammar, and knows no shorthand for a class of characters. */
 const PLACE = z.string().regex(/^[a-zA-Z0-9_.-]{0,249}:[0-9]{1,6}:[0-9]{1,15}$/);
@@ -53,7 +53,7 @@ export const TOOLS: Readonly<Record<string, Tool>> = {
     input: SCOPE.extend({
       query: text('Only terms that select workloads, such as workload:=cart'),
       since: text('Also lists the trouble that has ended since this age or time; by default 1h'),
-      topic: text("A topic, or a prefix such as app-*; by default those with the pods' lines"),
+      topic: text('A topic, or a prefix such as app-*; by default the topics with pod logs'),
       limit: count(1, ROWS_MAX, ROWS_MAX),
     }),
     commands: ['trouble'],
@@ -62,7 +62,7 @@ export const TOOLS: Readonly<Record<string, Tool>> = {
   },
   changes: {
     description:
-      'Gives the rows of the tool trouble, and then crashes, rollouts, and the messages that are new, rising or stopped against the equally long period before, the most severe first. It is slow on many lines, so name a namespace, and let since begin just before the trouble.',
+      'Lists the rows of the tool trouble, and then crashes, rollouts, and messages that are new, rising or stopped compared with the preceding period of the same length, the most severe first. It is slow on many lines, so name a namespace, and set since to just before the trouble began.',
     input: SCOPE,
     commands: ['patterns --changed'],
     print: printChanges,
@@ -79,20 +79,26 @@ export const TOOLS: Readonly<Record<string, Tool>> = {
     print: printMatches,
   },
   context: {
-    description: 'Shows the line at a place among those of its container, such as the last before a crash.',
+    description:
+      'Shows the line at a place and the surrounding lines of its container, such as the last lines before a crash.',
     input: CONTEXT,
     commands: ['search'],
     print: printContext,
   },
   statistics: {
-    description: 'Counts lines in groups, perhaps over time, and measures a number, duration or size.',
+    description: 'Counts lines in groups, optionally over time, and measures a number, duration or size.',
     input: SCOPE.extend({
       by: text('Fields to group by, such as workload,level'),
       field: text('The field to measure'),
       distinct: text('Counts the different values of this field'),
       share: text('A second query, such as status:>=500. Gives the share of lines that match it too'),
       sort: text('count, sum, avg, min, max, distinct, share, or a percentile such as p95'),
-      buckets: z.int().min(1).max(60).describe('Divides the period, with a row for each part').optional(),
+      buckets: z
+        .int()
+        .min(1)
+        .max(60)
+        .describe('Divides the time range into at most this many intervals, with a row for each')
+        .optional(),
     }),
     commands: ['stats'],
   },
@@ -128,9 +134,13 @@ async function printMatches(context: SearchContext, input: z.infer<typeof SEARCH
   const [highest, lowest] = [input.highest || undefined, input.lowest || undefined];
   if (highest === undefined && lowest === undefined) return await printPage(context, input);
   if ((highest && lowest) || order || cursor)
-    throw new CliError('usage', 'highest and lowest exclude each other, order and cursor', {
-      hint: "see the tool's schema",
-    });
+    throw new CliError(
+      'usage',
+      'highest and lowest cannot be combined with each other, or with order or cursor',
+      {
+        hint: "see the tool's schema",
+      },
+    );
   await printTop(context, { highest, lowest, limit, fields: true }, ({ records, unit }) =>
     printRows(context, records, unit),
   );
@@ -156,7 +166,7 @@ async function printPage(context: SearchContext, { limit, order, cursor }: z.inf
   if (!last.complete) terminal.note(`incomplete: more lines may match; go on with ${next}`);
   if (records.length > 0) noteHints(context, last.hints);
   else await noteNoMatch(context, { complete: last.complete && !last.partial, hints: last.hints });
-  terminal.note(`people open this search with dlog page ${quoted(searchOf(context))}`);
+  terminal.note(`the user can open this search with dlog page ${quoted(searchOf(context))}`);
 }
 
 async function printContext(context: SearchContext, { place, ...lines }: z.infer<typeof CONTEXT>) {

@@ -39,7 +39,7 @@ function checkAcknowledged(recorded: Recorded, at: number, finals: Finals, tally
   if (appends.count.at(at) !== size)
     findings.add(
       'bad-acknowledgement',
-      `${size} records were sent, ${appends.count.at(at)} acknowledged`,
+      `${size} ${size === 1 ? 'record was' : 'records were'} sent, ${appends.count.at(at)} acknowledged`,
       () => [recorded.appendEvidence(at)],
     );
   for (const [index, value] of valuesOf(recorded, at).entries()) {
@@ -80,7 +80,7 @@ function checkMissing(
   if (slot !== undefined && ledger.read(offset))
     findings.add(
       'lost',
-      `${name} was acknowledged at ${offset}, where ${textOf(recorded, ledger.value.at(slot))} is; it is nowhere`,
+      `${name} was acknowledged at ${offset}, where ${textOf(recorded, ledger.value.at(slot))} is; it is not in the log`,
       () => [recorded.appendEvidence(append), ledger.evidence(slot)],
     );
   else if (finals.covers(offset))
@@ -116,7 +116,7 @@ function checkWhole(recorded: Recorded, at: number, finals: Finals): void {
     const found = ledger.foundAt.at(value);
     const place = base + index;
     if (found === place || (found === NONE && !ledger.read(place) && !finals.lacks(place))) continue;
-    const where = found === NONE ? 'nowhere' : `at ${found}`;
+    const where = found === NONE ? 'not in the log' : `at ${found}`;
     findings.add(
       'torn-batch',
       `${textOf(recorded, values[anchor] as number)} is at ${base + anchor}, so ${textOf(recorded, value)} of the same append belongs at ${place}; it is ${where}`,

@@ -212,7 +212,7 @@ export async function finalRead(workload: Workload, base: number, signal: AbortS
         reader.read(logger, offset, PAGE_ROWS, { consistency, waitMs: WAIT_MS });
       const result = target
         ? await readWhole(page, base, target.commit, signal)
-        : { from: base, to: base, complete: false, reason: 'no leader said what is committed' };
+        : { from: base, to: base, complete: false, reason: 'no leader reported the commit offset' };
       const start = target?.start ?? began;
       recorder.line({ type: 'final', process: reader.process, logger, start, end: historyNow(), ...result });
     }),
@@ -231,7 +231,12 @@ async function readWhole(
   while (next < end && !signal.aborted) {
     const answer = await page(next);
     if (answer.code === 'offset-gone' && next > from)
-      return { from, to: next, complete: false, reason: 'retention overtook the final read' };
+      return {
+        from,
+        to: next,
+        complete: false,
+        reason: 'retention deleted records before the final read reached them',
+      };
     const at = nextOffset(next, answer);
     if (next === from && answer.records.length === 0) from = at;
     next = at;

@@ -319,7 +319,10 @@ step('dlog writes a table once, and fails if it cannot', async () => {
   const refused = await exportTo(`${import.meta.filename}/table`);
   assert.deepEqual([refused.code, refused.output], [1, '']);
   assert.match(refused.errors, /cannot write .*ENOTDIR/);
-  assert.match((await exportTo(`${url}/log-20260131-5f2c09ab31de/shared`)).errors, /is in a log's folder/);
+  assert.match(
+    (await exportTo(`${url}/log-20260131-5f2c09ab31de/shared`)).errors,
+    /is inside the backup folder of a log/,
+  );
 });
 
 step(
@@ -384,7 +387,7 @@ step('dlog restore --from prepares a directory, and the logger names a damaged o
   await s3.write(key, bytes);
   await readAll(logger, ALL + BATCH);
   await stop(loggers);
-  assert.match((await dlog('restore', '--from', url, logger.dataDir)).errors, /has a log already/);
+  assert.match((await dlog('restore', '--from', url, logger.dataDir)).errors, /already contains a log/);
 });
 
 step('a log that leaves its bucket begins with what the volumes have', async () => {

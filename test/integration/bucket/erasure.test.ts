@@ -203,7 +203,7 @@ test('an erasure outlasts a failover, a member that is down, an old copy of a vo
   down.start();
   await eventually('the member has erased by itself', async () => (await copiesOn(down)).length === 0);
   await cluster.leader();
-  assert.match(await succeeds('erase'), new RegExp(`^erased shop below offset ${LEAK + 1}\\. Not reached: `));
+  assert.match(await succeeds('erase'), new RegExp(`^erased shop below offset ${LEAK + 1}\\. Not erased: `));
   for (const logger of loggers.all) await assertLiving(logger);
 
   for (const isRestored of [true, false]) {
@@ -271,7 +271,10 @@ test('a bucket that keeps versions is named, also that of the table', async (t) 
   await eventually('there is a backup', async () => (await client.status()).bucket?.backup);
   const { code, errors } = await dlog('erase', 'gone', '--deleted', '--yes');
   assert.equal(code, 1);
-  assert.match(errors, /leave a copy.*\ndlog: s3:\/\/versioned\/logs keeps versions of deleted objects/s);
+  assert.match(
+    errors,
+    /because a copy remains.*\ndlog: s3:\/\/versioned\/logs keeps versions of deleted objects/s,
+  );
   const url = s3.newUrl();
   const other = await start(t, { DLOG_BUCKET_URL: url }, 1);
   await produce(other, 'shop', [SECRET]);
@@ -286,7 +289,7 @@ test('a bucket that keeps versions is named, also that of the table', async (t) 
     '--yes',
   );
   assert.equal(inTable.code, 1);
-  assert.match(inTable.errors, /leave a copy.*\ndlog: s3:\/\/versioned\/table keeps versions/s);
+  assert.match(inTable.errors, /because a copy remains.*\ndlog: s3:\/\/versioned\/table keeps versions/s);
 });
 
 test('mistakes destroy nothing, one command trims and erases, and the table keeps what only expired', async (t) => {
@@ -325,7 +328,7 @@ test('mistakes destroy nothing, one command trims and erases, and the table keep
   const command = ['erase', 'shop', '--through', '500', '--table', table, '--yes'];
   const { code, errors, output } = await dlog(...command);
   assert.equal(code, 0, errors);
-  assert.match(output, /erased shop below offset 501. Not reached: the expired offsets 0-499/);
+  assert.match(output, /erased shop below offset 501. Not erased: the expired offsets 0-499/);
   assert.match(errors, /delete offset 500 of shop.*replace \d backups.*500-502.parquet/s);
   assert.deepEqual(
     [await copiesAt(url), await copiesAt(table), await copiesOn(loggers.all[0])],

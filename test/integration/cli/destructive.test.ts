@@ -130,7 +130,7 @@ test('restoring from a bucket, and taking its table over', async (t) => {
   const takeOver = (source: string, to = table, flags = ['--yes']) =>
     dlog('bucket', 'export', source, '--format=parquet', '--to', to, '--take-over', ...flags);
   for (const typo of [`${table}-typo`, s3.newUrl()])
-    assert.match((await takeOver(restoredUrl, typo)).errors, /has no files of a table/);
+    assert.match((await takeOver(restoredUrl, typo)).errors, /contains no table/);
   assert.equal(existsSync(`${table}-typo`), false);
   const unconfirmed = await takeOver(restoredUrl, table, ['--json']);
   assert.equal(unconfirmed.code, 64);

@@ -277,7 +277,7 @@ test('dlog mcp', async (t) => {
     assert.match(staging.selectors.at(-1), /instance=main$/);
 
     await switchTo('staging', { servers: { staging: production } });
-    assert.match(await search(), /^Error kube-config:.*names another cluster/s);
+    assert.match(await search(), /^Error kube-config:.*points to a different cluster/s);
     await switchTo('production', { servers: { production } });
     assert.match(await search(), /^Error kube-config:.*no context "staging"/s);
     assert.match(await search(), named);

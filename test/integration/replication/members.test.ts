@@ -73,7 +73,7 @@ test('a change to a member that is not running waits, and dlog reports it', asyn
   const { api } = loggers.all[0]!;
   const add = await runCli(['members', 'add', 'logger-9', '--timeout', '3s', '--url', api]);
   assert.equal(add.code, 69);
-  assert.match(add.errors, /Not members yet: logger-9 \(check that they run/);
+  assert.match(add.errors, /Not members yet: logger-9 \(check that each is running/);
   const slip = await runCli(['members', 'remove', ...loggers.all.map(({ id }) => id), '--url', api]);
   assert.equal(slip.code, 1);
   assert.match(slip.errors, /would leave no member/);

@@ -41,7 +41,7 @@ export async function runPage(page: string, { demo = false } = {}): Promise<stri
     const flags = ['--base-port', moved(USUAL_PORT), '--data', data, ...(demo ? ['--demo'] : [])];
     const stack = new StackProcess(owner, flags);
     await stack.event('record', ({ offset }) => offset >= LAST_OFFSET_READ);
-    if (demo) await stack.event('note', ({ message }) => message.startsWith("the shop's logs are stored"));
+    if (demo) await stack.event('note', ({ message }) => message.startsWith('the demo logs are stored'));
 
     const environment = {
       PATH: `${directory}:${process.env.PATH}`,

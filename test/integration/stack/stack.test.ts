@@ -67,8 +67,8 @@ test('--demo stores the shop’s logs with present times, continues them, and le
   const stack = new StackProcess(t, ['--nodes', '2', '--rate', '20', '--demo']);
   const { loggers } = await stack.event('ready');
   const [{ api }] = loggers;
-  const { message } = await stack.event('note', ({ message }) => message.startsWith("the shop's logs"));
-  assert.equal(message, `the shop's logs are stored: ${api}/?topic=pods#logs`);
+  const { message } = await stack.event('note', ({ message }) => message.startsWith('the demo logs'));
+  assert.equal(message, `the demo logs are stored: ${api}/?topic=pods#logs`);
   const found = async (path: string) => (await fetch(`${api}/api/v1/topics/pods/search${path}`)).json();
   const [first] = (await (await fetch(`${api}/api/v1/topics/pods/search?limit=1`)).text()).split('\n');
   const firstMs = Date.parse(JSON.parse(JSON.parse(first).value).time);
@@ -203,7 +203,7 @@ test('a logger that ends during the start stops the stack, and its last output i
   assert.deepEqual(await stack.exited, [69, null]);
   assert.match(
     stack.errors,
-    /^logger-0 ended during the start, with code 78\. Its last output:\n {2}wrong configuration: /,
+    /^logger-0 exited during startup, with code 78\. Its last output:\n {2}wrong configuration: /,
   );
   const events = stack.events.map(({ event }) => event);
   assert.equal(events.at(-1), 'stopped');

@@ -39,7 +39,7 @@ test('keys and the status line work on a terminal, which is clean at the end', a
     [...output.matchAll(/leads in epoch (\d+)/g)].some(([, later]) => Number(later) > Number(epoch)),
   );
   child.stdin.write('q');
-  await shows(/all processes have ended\r\n/);
+  await shows(/all processes have exited\r\n/);
   assert.deepEqual(await exited, [0, null]);
   const end = output.slice(output.indexOf('stopping: q was pressed'));
   assert.doesNotMatch(stripVTControlCharacters(end), /leads in epoch/);

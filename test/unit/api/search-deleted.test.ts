@@ -218,7 +218,7 @@ test('dlog reports a deleted period once on stderr, and succeeds', async (t) => 
       assert.equal(await ran.done, null, command.join(' '));
       const notes = ran.notes.join('\n');
       assert.equal(notes.match(/no longer keeps/g)?.length, 1, `${command}: ${notes}`);
-      assert.doesNotMatch(notes, /nothing matches in (?!the kept lines)|every pattern is new/);
+      assert.doesNotMatch(notes, /nothing matches in (?!the retained lines)|every pattern is new/);
       assert.doesNotMatch(ran.output, /no longer keeps/);
     }
 });

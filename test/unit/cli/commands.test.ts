@@ -656,7 +656,10 @@ test('transfer waits for the new leader until the timeout', async (t) => {
 
 test('transfer to the leader is done already, and one to an unknown logger names the members', async (t) => {
   const api = await startApi(t);
-  assert.equal((await dlog(api, ['transfer', 'logger-0'])).output, 'logger-0 leads already, in epoch 1\n');
+  assert.equal(
+    (await dlog(api, ['transfer', 'logger-0'])).output,
+    'logger-0 is already the leader, in epoch 1\n',
+  );
   const { code, exitCode, message } = await failing(api, ['transfer', 'loger-0']);
   assert.deepEqual([code, exitCode], ['no-such-member', 1]);
   assert.equal(message, 'loger-0 is not a member: the members are logger-0');
@@ -838,7 +841,7 @@ test('bench writes, measures and checks its records', async (t) => {
 test('verify says so if its input is no history', async () => {
   const ran = start('http://127.0.0.1:1', ['verify', '-'], '1\n');
   const { code, exitCode, message } = ran.failure(await ran.done);
-  assert.deepEqual([code, exitCode, message], ['invalid-history', 1, '-:1: this is no JSON object']);
+  assert.deepEqual([code, exitCode, message], ['invalid-history', 1, '-:1: this is not a JSON object']);
 });
 
 test('bench asks for confirmation, and writes nothing if it cannot ask', async (t) => {

@@ -112,7 +112,7 @@ test('finds TLS by itself, and logs in with the token', async (t) => {
   assert.match(trusting.output, /^security\.protocol +SASL_SSL$/m);
   assert.equal(trusting.exitCode, 0);
   for (const [options, exitCode, message] of [
-    [['--token', TOKEN], 69, /does not serve Kafka's clients: .*certificate/],
+    [['--token', TOKEN], 69, /does not serve Kafka clients: .*certificate/],
     [['--ca-file', file], 1, /the loggers need a token/],
     [['--ca-file', file, '--token', 'x'.repeat(32)], 1, /not a valid token/],
   ] as const) {

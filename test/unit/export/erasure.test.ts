@@ -61,7 +61,10 @@ test('a restored log reports the erased files that it may not remove', async () 
   await log.save();
   await log.command({ startAt: { ...DEFAULT_PLACE, offset: 1 } });
   await eraserFor(log).begin('default');
-  assert.match((await log.saveAndRun()).problems.join(), /erasing log-\S+ needs a takeover/);
+  assert.match(
+    (await log.saveAndRun()).problems.join(),
+    /erasing from the files of log-\S+ needs an export with --take-over/,
+  );
   assert.match((await surveyOf(log)).obstacle, /--take-over first/);
   await log.takeOver();
   await log.run();

@@ -166,7 +166,7 @@ test('only rows below the start of the log, in the period and with the secret ar
   assert.deepEqual(await offsetsOf({ sinceMs: log.clock.ms }), [3], 'an earlier day is not read');
 });
 
-test('a restored log needs a takeover, and takes no offsets from a file that the restore has undone', async () => {
+test('a restored log needs an export with --take-over, and takes no offsets from a file that the restore has undone', async () => {
   const original = await tableWith(['a']);
   const restoreFrom = original.backups().sort().at(-1);
   original.append('hunter2');
@@ -175,12 +175,12 @@ test('a restored log needs a takeover, and takes no offsets from a file that the
   log.append('innocent');
   await erase(log, [0]);
   const source = `${URL}/${log.log.tables.committed.bucket.folder}`;
-  assert.match((await log.saveAndRun({ source })).problems.join(), /needs a takeover/);
+  assert.match((await log.saveAndRun({ source })).problems.join(), /needs an export with --take-over/);
   assert.match((await search(log)).survey.obstacle, /--take-over first/);
   await log.takeOver({ source });
   const { lines, survey } = await search(log);
   assert.deepEqual(lines, []);
-  assert.match(survey.obstacle, /a restore went back behind .*1-2\.parquet/);
+  assert.match(survey.obstacle, /restored to a state older than .*1-2\.parquet/);
   await log.run({ source });
   assert.deepEqual(await log.messages(), ['innocent']);
 });

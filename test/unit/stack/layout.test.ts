@@ -110,5 +110,5 @@ test('stacks that share a Consul have different cluster names', async (t) => {
 test('a directory with an invalid stack.json is rejected', async (t) => {
   const given = await directory(t);
   await writeFile(join(given, 'stack.json'), '{}');
-  await assert.rejects(openData(given, false), /stack\.json was not written by a stack/);
+  await assert.rejects(openData(given, false), /stack\.json was not written by npm start or dlog start/);
 });

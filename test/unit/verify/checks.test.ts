@@ -82,7 +82,7 @@ const CASES: readonly Case[] = [
     name: 'an acknowledged record with another record at its offset',
     kind: 'lost',
     shows: [2, 4],
-    says: /"p:1" was acknowledged at 0, where "q:1" is; it is nowhere/,
+    says: /"p:1" was acknowledged at 0, where "q:1" is; it is not in the log/,
     wrong: [ok('p:1', 0, [10, 20]), unknown('q:1', [10, 20]), ...final(rows(0, 'q:1'), END)],
     right: [ok('p:1', 0, [10, 20]), unknown('q:1', [10, 20]), ...final(rows(0, 'p:1'), END)],
   },
@@ -329,7 +329,7 @@ const CASES: readonly Case[] = [
     name: 'an incomplete batch',
     kind: 'torn-batch',
     shows: [2, 4],
-    says: /"p:1" is at 0, so "p:2" of the same append belongs at 1; it is nowhere/,
+    says: /"p:1" is at 0, so "p:2" of the same append belongs at 1; it is not in the log/,
     wrong: [unknown(['p:1', 'p:2'], [10, 20]), ok('q:1', 1, [10, 20]), ...final(rows(0, 'p:1', 'q:1'), END)],
     right: [
       unknown(['p:1', 'p:2'], [10, 20]),

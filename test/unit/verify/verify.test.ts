@@ -24,7 +24,7 @@ describe('damaged and incomplete histories', () => {
       /^-:1: .*version 2, this program reads version 1$/,
     ],
     'no JSON in the middle': [textOf(whole).replace('"append"', 'append'), /^-:2: this is not JSON: /],
-    'no object': [second([]), /^-:2: this is no JSON object$/],
+    'no object': [second([]), /^-:2: this is not a JSON object$/],
     'an unknown type': [
       second({ type: 'write' }),
       /^-:2: the type of this line is "write", not one of history, /,
@@ -34,11 +34,11 @@ describe('damaged and incomplete histories', () => {
       /^-:2: a line of type append without "values"$/,
     ],
     'a malformed field': [second({ ...append, start: 'noon' }), /^-:2: "start" is "noon"$/],
-    'an append of nothing': [second({ ...append, values: [] }), /^-:2: an append of no values$/],
+    'an append of nothing': [second({ ...append, values: [] }), /^-:2: an append without values$/],
     'an end before the start': [second({ ...append, end: 9 }), /^-:2: it ends before it starts$/],
     'ok without an offset': [
       second({ ...append, offset: undefined }),
-      /^-:2: an append that is ok has "offset"/,
+      /^-:2: an append that is ok must have "offset"/,
     ],
     'ok without an end': [second({ ...append, end: null }), /^-:2: an append that never ended, but is "ok"$/],
     'a malformed record': [second(read([[0, 'p:1'] as never], [1, 2])), /^-:2: a record read is \[0,"p:1"\]/],
@@ -136,7 +136,7 @@ describe('histories of several files', () => {
     const orders = header({ settings: { topic: 'orders' } });
     await assert.rejects(
       check(t, { a: [high], b: [orders, low] }, 0),
-      /^HistoryError: the files are of several topics/,
+      /^HistoryError: the files cover several topics/,
     );
   });
 

@@ -360,7 +360,7 @@ test('without a match, it changes nothing, but finishes an earlier erasure of li
         notes,
         query === 'usr:=1'
           ? /nothing matches.*Did you mean user/s
-          : /nothing matches.*1 line whose text is gone/s,
+          : /nothing matches.*1 line whose text is already erased/s,
       );
     }
   const running = { ...DONE, pending: ['logger-1'] };

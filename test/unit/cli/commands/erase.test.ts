@@ -63,7 +63,7 @@ test('dlog erase shows its plan, asks, trims through the offset, and names what 
   );
   assert.match(
     printed.join(),
-    /^erased leak below offset 7\. Not reached: the expired offsets 0-2.*state files.*Google/,
+    /^erased leak below offset 7\. Not erased: the expired offsets 0-2.*state files.*Google/,
   );
 });
 
@@ -90,7 +90,7 @@ test('the plan of dlog erase --deleted says when the log does not know the name'
     const plan = async () => ({ ...PLAN, partitions: [], deletedIds, deletedBelow: 9 });
     const { done, notes } = erase(['leak', '--deleted'], { plan });
     await done;
-    assert.equal(/does not remember: check the name/.test(notes.join()), isWarned);
+    assert.equal(/has no record of it: check the name/.test(notes.join()), isWarned);
   }
 });
 

@@ -33,7 +33,10 @@ test('each problem is a sentence', () => {
   const cases: readonly [Partial<Status>, string[]][] = [
     [{ leader: null, role: 'follower' }, ['there is no leader']],
     [{ leader: null, obstacle: 'no majority' }, ['there is no leader: no majority']],
-    [{ toleratedLosses: 0 }, ['a connected member does not take part yet', 'one more loss stops writes']],
+    [
+      { toleratedLosses: 0 },
+      ['a connected member does not count towards the majority yet', 'one more loss stops writes'],
+    ],
     [{ damage: 'segment 7' }, ['the log of logger-0 is damaged: segment 7']],
     [
       { consul: { ...consul, reachable: false, error: 'refused' } },

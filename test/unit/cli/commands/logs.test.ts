@@ -86,7 +86,7 @@ describe('on the lines of two namespaces', () => {
   it('says that a first word was taken for a name', async () => {
     const ran = runInProcess(['logs', '-n', 'shop', 'c2', '--url', url]);
     assert.deepEqual([await ran.done, ran.output], [null, '']);
-    assert.match(ran.notes.at(-1), /first word names a pod/);
+    assert.match(ran.notes.at(-1), /first argument is read as a pod name/);
   });
 
   it('names the other pods that contain a bare name', async () => {

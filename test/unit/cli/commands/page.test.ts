@@ -73,5 +73,5 @@ test("only a remote cluster's topic widens the default topics, not a user's with
 
 test('dlog page refuses what would change the meaning of a link', () => {
   for (const more of [['timeout'], ['--since', '5m'], ['--all-topics']])
-    assert.throws(() => parseArguments(['page', '?q=a', ...more], {}), /give it alone/);
+    assert.throws(() => parseArguments(['page', '?q=a', ...more], {}), /pass only the link/);
 });

@@ -144,7 +144,7 @@ test('an unknown address gets no port-forward', async (t) => {
   const { dial } = await open(t, double);
   await assert.rejects(
     dial('10.9.9.9', 8080, never),
-    /no logger's pod in namespace logs has the address 10.9.9.9/,
+    /no logger pod in namespace logs has the address 10.9.9.9/,
   );
   await assert.rejects(dial('example.com', 8080, never), /has the address example.com/);
   assert.deepEqual(double.forwards, []);
@@ -206,7 +206,7 @@ test("in a search, -n names the loggers' namespace if it has loggers, and otherw
     return ran.notes;
   };
   assert.deepEqual(await notesOf(NAMESPACE), [
-    `dlog: this -n only finds the loggers; namespace:=${NAMESPACE} selects its pods`,
+    `dlog: -n names the namespace of the loggers here, so it does not filter; to search only its pods, add namespace:=${NAMESPACE} to the query`,
   ]);
   assert.deepEqual(await notesOf('shop'), []);
   double.pods.shift();

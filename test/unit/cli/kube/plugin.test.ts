@@ -58,7 +58,7 @@ test('a plugin that waits, fails or needs a terminal ends the command with the c
   const refusal = (message) => ({ code: 'kube-config', message });
   // The inner shell holds the pipes for longer than the outer one lives.
   const waiting = open('(while echo; do sleep 0.1; done); true', { signal: AbortSignal.timeout(300) });
-  await assert.rejects(waiting, refusal(/did not end within --timeout/));
+  await assert.rejects(waiting, refusal(/did not finish within --timeout/));
   await assert.rejects(open('', { command: 'no-such-plugin' }), refusal(/no-such-plugin ENOENT/));
   if (!process.stdin.isTTY)
     await assert.rejects(open(TOKEN, { interactiveMode: 'Always' }), refusal(/needs a terminal/));

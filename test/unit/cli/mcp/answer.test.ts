@@ -5,7 +5,7 @@ import { answerOf, ROWS_MAX } from '../../../../src/cli/mcp/answer.ts';
 import { SEED } from '../../../support/random.ts';
 
 const OWN_LINE =
-  /^(Now is .*|Cluster: .*|Error usage: see the notes.|Notes:|Long rows are cut.*|\d+ more rows are left out.*)$/;
+  /^(Now is .*|Cluster: .*|Error usage: see the notes.|Notes:|Long rows are cut.*|\d+ more (rows are|row is) left out.*)$/;
 const piece = fc.constantFrom(
   ...['\n', '\n ', '\r', '\u2028', '\x85', '\x1b[2K', '"', '\\', '😀', '\ud800', '\u{e0041}', 'pod', '語'],
 );

@@ -191,7 +191,7 @@ test('if the final read fails, the history says so and the verdict is unknown', 
   await loading.done;
   const report = await verifyText(loading.text());
   assert.equal(report.verdict, 'unknown');
-  assert.match(report.notes.join(), /was not read to its end: no leader said what is committed/);
+  assert.match(report.notes.join(), /was not read to its end: no leader reported the commit offset/);
 });
 
 test('if the history cannot be written, the load ends with that error', async (t) => {
