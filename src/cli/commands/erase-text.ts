@@ -3,7 +3,6 @@
 import type { ErasurePlan, ErasureState } from '../../client/index.ts';
 import type { TableSurvey } from '../../export/index.ts';
 import { offsetsText } from '../../lib/spans.ts';
-import { grouped } from '../../lib/text.ts';
 import { counted } from '../numbers.ts';
 
 const FILES_SHOWN = 5;
