@@ -34,7 +34,7 @@ export interface Information {
   readonly text: string;
 }
 
-const COMMON_OPTIONS = '\nFor --url, --kube, --json and other options of every command, see dlog --help';
+const GLOBAL_OPTIONS = '\nFor --url, --kube, --json and the other global options, see dlog --help';
 
 /** For the flags that a command lacks. */
 const ADVICE: Readonly<Record<string, string>> = {
@@ -61,7 +61,7 @@ export function parseArguments(
     command.exitOverride((end) => {
       throw isInformation(end) ? end : usageErrorOf(end, command);
     });
-    if (command !== dlog) command.addHelpText('after', COMMON_OPTIONS);
+    if (command !== dlog) command.addHelpText('after', GLOBAL_OPTIONS);
     if (behaviourOf(command) !== undefined)
       command.action(() => {
         parsed = command;

@@ -1,6 +1,6 @@
 // The tree of dlog's commands. Each file of commands/ adds a family, with options, roles and actions. Commander parses the tree and
 // generates the help; the completion and scripts/cli-page.ts read it too.
-import { Command } from '@commander-js/extra-typings';
+import { Command, Help } from '@commander-js/extra-typings';
 import { VERSION } from '../version.ts';
 import { addBenchCommand } from './commands/bench.ts';
 import { addBucketCommands } from './commands/bucket.ts';
@@ -51,6 +51,16 @@ const FAMILIES = {
 
 const HELP_COLUMNS = 100;
 
+/** Commander lists options before commands, but a reader looks for the command first. */
+function formatHelp(command: Parent, helper: Help): string {
+  const sections = Help.prototype.formatHelp.call(helper, command, helper).trimEnd().split('\n\n');
+  const isOptions = (section: string): boolean => section.startsWith('Options:\n');
+  const options = sections
+    .filter(isOptions)
+    .map((section) => (command.parent === null ? section.replace('Options', 'Global options') : section));
+  return `${[...sections.filter((section) => !isOptions(section)), ...options].join('\n\n')}\n`;
+}
+
 /** A new one for each parse: commander stores the parsed values in it. */
 export function defineCommands() {
   const dlog = withGlobalOptions(
@@ -58,7 +68,7 @@ export function defineCommands() {
       .description(
         'Searches, reads and writes logs in a distributed-logger cluster, and operates the cluster.',
       )
-      .configureHelp({ helpWidth: HELP_COLUMNS })
+      .configureHelp({ helpWidth: HELP_COLUMNS, formatHelp })
       .helpOption('-h, --help', 'show this help')
       .version(`dlog ${VERSION}`, '--version', 'show the version of dlog'),
   );

@@ -34,7 +34,10 @@ export function addServerCommands(dlog: Parent): void {
 export function addMcpCommand(dlog: Parent): void {
   const mcp = dlog
     .command('mcp')
-    .summary('run an MCP server on stdio, so that a coding agent can search with your permissions');
+    .summary('run an MCP server on stdio, so that a coding agent can search with your permissions')
+    .description(
+      'Runs a Model Context Protocol (MCP) server on stdio, so that a coding agent can search the logs with your permissions.',
+    );
   runs(mcp.addHelpText('after', example('dlog mcp --kube')), { act: async () => {}, roles: [] });
 }
 

@@ -66,7 +66,9 @@ test('the references describe', async (t) => {
   await t.test('every command that dlog offers', async () => {
     const offered = async (...parent) => {
       const parts = (await runCli([...parent, '--help'])).output.split('\n\n');
-      const lists = parts.filter((part) => /^(?!Options|Arguments|Example)[A-Z].*:\n/.test(part));
+      const lists = parts.filter((part) =>
+        /^(?!Options|Global options|Arguments|Example)[A-Z].*:\n/.test(part),
+      );
       const names = found(lists.join('\n'), /^ {2}([a-z-]+)/gm);
       return names.filter((name) => name !== 'help').map((name) => [...parent, name].join(' '));
     };

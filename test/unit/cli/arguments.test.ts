@@ -130,6 +130,25 @@ test('help and version are texts', () => {
   assert.match(textOf('--version --json'), /^\{"version":"\d+\.\d+\.\d+"\}\n$/);
 });
 
+test('the help lists commands before options, and only dlog itself lists the global options', () => {
+  const headingsOf = (line: string): string[] => {
+    const parsed = parseAny(line);
+    assert.ok('text' in parsed, line);
+    return parsed.text.match(/^(Usage:|[A-Z][\w ,]*:$|For --url)/gm) ?? [];
+  };
+  const all = headingsOf('--help');
+  assert.deepEqual(all.slice(0, 2), ['Usage:', 'Find logs:']);
+  assert.deepEqual(all.slice(-3), ['Other commands:', 'Global options:', 'Examples:']);
+  assert.deepEqual(headingsOf('search --help'), [
+    'Usage:',
+    'Arguments:',
+    'Options:',
+    'Examples:',
+    'For --url',
+  ]);
+  assert.deepEqual(headingsOf('topics --help').slice(0, 3), ['Usage:', 'Commands:', 'Options:']);
+});
+
 const wrong: Readonly<Record<string, RegExp>> = {
   stauts: /^unknown command 'stauts'$/,
   'status now': /^too many arguments for 'status'/,
