@@ -2,7 +2,8 @@
 import { Command, Help } from '@commander-js/extra-typings';
 import { commandsOf, defineCommands, nameOf } from '../src/cli/command-line.ts';
 import { withMatchOptions } from '../src/cli/commands/matching.ts';
-import type { Parent } from '../src/cli/definition.ts';
+import { yesOption } from '../src/cli/confirm.ts';
+import { example, examples, type Parent } from '../src/cli/definition.ts';
 import { EXIT_CODES, HINTS } from '../src/cli/failures.ts';
 import { ERRORS } from '../src/errors.ts';
 
@@ -53,27 +54,71 @@ const isOwn = ({ description }: { readonly description: string }): boolean =>
 const takesQuery = ({ registeredArguments, options }: Parent): boolean =>
   [...registeredArguments, ...options].filter((one) => !isOwn(one)).length === queryTexts.length;
 
-/** The help of a command without what the page has elsewhere: the global options, the query options and the subcommands. */
+const YES = yesOption().description;
+const confirms = ({ options }: Parent): boolean => options.some(({ description }) => description === YES);
+
+/** Per command, not counting later examples that have a comment. The help has all of them. */
+const EXAMPLES_MAX = 2;
+/** An argument with so few words, such as "the topic", says no more than the usage and the description. */
+const OBVIOUS_WORDS_MAX = 4;
+
+/** An example that has only the command and plain names repeats the usage. */
+function fewerExamples(text: string): string {
+  const [help = '', list = ''] = text.split(/\nExamples?:\n/);
+  const kept = list
+    .split('\n')
+    .filter((line) => !/^(\s+[a-z][a-z\d-]*)*( --kube)?$/.test(line))
+    .filter((line, at) => at < EXAMPLES_MAX || line.includes('  # '));
+  return kept.length === 0
+    ? help
+    : `${help}${kept.length === 1 ? example(kept[0]?.trim() ?? '') : examples(...kept.map((line) => line.trim()))}\n`;
+}
+
+/** The help of a command without what the page has elsewhere: the global options, the query options, --yes and the subcommands. */
 function shortHelpOf(command: Parent): string {
   const whole = new Help();
   const isShown = takesQuery(command) ? isOwn : () => true;
+  const isObvious = ({ description }: { readonly description: string }): boolean =>
+    description.split(' ').length <= OBVIOUS_WORDS_MAX;
   command.helpOption(false).configureHelp({
     ...command.configureHelp(),
-    visibleArguments: (of) => whole.visibleArguments(of).filter(isShown),
-    visibleOptions: (of) => whole.visibleOptions(of).filter(isShown),
+    commandDescription: (of) => of.description().replace(' On a terminal, dlog asks for confirmation.', ''),
+    visibleArguments: (of) =>
+      of.registeredArguments.every(isObvious) ? [] : whole.visibleArguments(of).filter(isShown),
+    visibleOptions: (of) => whole.visibleOptions(of).filter((one) => isShown(one) && one.description !== YES),
     // Without a description, only this list says what the command is for.
     visibleCommands: (of) => (of.description() === '' ? whole.visibleCommands(of) : []),
   });
-  // An example without arguments only repeats the usage.
-  return helpOf(command).replace(`\nExample:\n  dlog ${nameOf(command)}\n`, '');
+  const help = fewerExamples(helpOf(command));
+  // Without arguments, the usage only repeats the heading.
+  return command.registeredArguments.length === 0 ? help.replace(/^Usage: .*\n\n/, '') : help;
 }
 
 function section(command: Parent): string {
   const name = nameOf(command) ?? '';
-  const shared = takesQuery(command) ? 'The [query options](#query-options) also apply.' : undefined;
-  const after = [shared, MORE[name]].filter((text) => text !== undefined);
-  return `### dlog ${name}\n\n\`\`\`\n${shortHelpOf(command)}\`\`\`\n${after.map((text) => `\n${text}\n`).join('')}`;
+  const after = [
+    takesQuery(command) ? 'Also takes the [query options](#query-options).' : undefined,
+    confirms(command) ? 'Needs [confirmation or `--yes`](#commands-that-cannot-be-undone).' : undefined,
+    MORE[name],
+  ].filter((text) => text !== undefined);
+  const help = shortHelpOf(command);
+  // Help that is one paragraph has no columns to keep.
+  const body = /\n\n|^Commands:/.test(help) ? `\`\`\`\n${help}\`\`\`\n` : help;
+  return `### dlog ${name}\n\n${body}${after.map((text) => `\n${text}\n`).join('')}`;
 }
+
+/** The groups of `dlog --help`, with a link to each command. */
+function commandRows({ commands }: Parent): string {
+  return [...Map.groupBy(commands, (command) => command.helpGroup())]
+    .map(([task, group]) => {
+      const links = group.map((command) => `[${command.name()}](#dlog-${command.name()})`);
+      return `| ${task.replace(/:$/, '')} | ${links.join(', ')} |`;
+    })
+    .join('\n');
+}
+
+const globalOptions = (dlog: Parent): string =>
+  /^Global options:\n(.*?\n)\n/ms.exec(helpOf(dlog))?.[1]?.replace(/^ {2}/gm, '') ?? '';
 
 function queryOptions(dlog: Parent): string {
   const names = commandsOf(dlog)
@@ -104,10 +149,16 @@ dlog status                    # a logger on this machine, such as those of npm 
 dlog tail --follow --kube      # the log in your current Kubernetes context
 \`\`\`
 
-\`\`\`
-${helpOf(dlog)}\`\`\`
+| task | commands |
+| --- | --- |
+${commandRows(dlog)}
+
+## Global options
 
 Options can come before or after the command.
+
+\`\`\`
+${globalOptions(dlog)}\`\`\`
 
 ## How dlog finds the loggers
 
@@ -159,7 +210,7 @@ the timeout always limits the total time. With a \`--timeout\` below 150 s, the 
 
 ## Commands
 
-\`dlog help COMMAND\` prints the help of one command.
+\`dlog help COMMAND\` prints the help of one command, with more examples.
 
 ${commandsOf(dlog).map(section).join('\n')}
 ## Output
@@ -196,7 +247,7 @@ go to stderr. With \`--json\`, each line of output is one JSON object:
 
 ## Commands that cannot be undone
 
-These commands first check their arguments, and then print the name of the cluster and what they are about to do on stderr. They continue only if you pass \`--yes\`, or confirm on a terminal. If stdin or stderr is not a terminal, as under \`kubectl exec\`, they fail with \`not-confirmed\` instead of asking.
+These commands first check their arguments, and then print the name of the cluster and what they are about to do on stderr. They continue only if you confirm on a terminal, or pass \`--yes\`. If stdin or stderr is not a terminal, as under \`kubectl exec\`, they fail with \`not-confirmed\` instead of asking.
 With \`--json\`, they describe their effects only in that question or error. For \`erase\` and \`topics trim\`, see [Erasure](erasure.md).
 
 | command | result with a wrong argument | result when run a second time |
@@ -223,9 +274,9 @@ If \`dlog produce\` exits with ${EXIT_CODES.unknown.number} or ${EXIT_CODES.inte
 A command that fails prints the problem and a hint on stderr:
 
 \`\`\`
-$ dlog stauts
-dlog: unknown command 'stauts'
-hint: Did you mean status? Or see dlog --help
+$ dlog helth
+dlog: unknown command 'helth'
+hint: Did you mean health? Or see dlog --help
 \`\`\`
 
 With \`--json\`, the error on stderr is one JSON object: \`{"error": {"code", "message", "hint", "outcome", "exitCode"}}\`. \`outcome\` is
