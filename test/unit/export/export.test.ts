@@ -242,7 +242,10 @@ describe('a table is never silently short', () => {
     await log.saveAndRun();
     for (const value of 'bcd') log.append(value);
     await log.command({ startAt: { ...DEFAULT_PLACE, offset: 3 } });
-    assert.match((await log.saveAndRun()).problems[0], /^offsets 1 to 2 of topic default, partition 0 left/);
+    assert.match(
+      (await log.saveAndRun()).problems[0],
+      /^offsets 1 to 2 of topic default, partition 0 were deleted from the bucket/,
+    );
     assert.deepEqual((await log.run()).problems, []);
     assert.deepEqual(await log.messages(), ['a', 'd']);
   });
