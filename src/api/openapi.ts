@@ -147,7 +147,7 @@ export const json = (description: string, schema: object) => ({
 
 const REDIRECTED = {
   '307': {
-    ...json('Another logger leads: send the same request there', REDIRECT),
+    ...json('Another logger is the leader: send the same request there', REDIRECT),
     headers: {
       Location: { description: 'The same path and query at the leader', schema: { type: 'string' } },
     },

@@ -61,7 +61,7 @@ function answerTo(
 
 /** For scripts of this logger's pages, from which browsers hide a redirect to another origin. */
 const leadsElsewhere = ({ id, api }: LeaderAddress): LoggerError =>
-  new LoggerError('not-leader', `${id} leads: repeat the call from its page, ${api}/docs`);
+  new LoggerError('not-leader', `${id} is the leader: send the request from its API page, ${api}/docs`);
 
 const redirectTo = (leader: LeaderAddress, url: string): Answer => ({
   status: 307,

@@ -173,10 +173,10 @@ function contextOf(options: ApiOptions): ApiContext {
     lokiQueries: readers(
       'lokiQueries',
       RESOURCES.lokiQueries.places,
-      "queries of Loki's API",
+      'Loki API queries',
       RESOURCES.lokiQueries,
     ),
-    lokiForms: readers('lokiForms', RESOURCES.lokiForms.places, "forms of Loki's API"),
+    lokiForms: readers('lokiForms', RESOURCES.lokiForms.places, 'Loki API form requests'),
     connections: new Connections({
       drainTimeoutMs: bounds.drainTimeoutMs,
       checkMs: bounds.timeoutCheckMs,

@@ -102,7 +102,7 @@ function notDecompressed(error: unknown): Offer {
 
 function judgeHeader(bytes: Buffer, { maxRecords }: OfferedLimits): Offer {
   if (bytes.length <= HEADER_SIZE_BYTES)
-    return malformed('corrupt', `${bytes.length} bytes are no batch with a record`);
+    return malformed('corrupt', `${bytes.length} bytes are too few for a batch with a record`);
   if (bytes[FIELD.magic] !== MAGIC)
     return malformed('format', `its magic is ${bytes[FIELD.magic]}, not ${MAGIC}`);
   const sizeBytes = batchSizeAt(bytes, 0);

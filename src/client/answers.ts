@@ -38,10 +38,10 @@ export async function objectOf<T>(
   maxBytes = MAX_ANSWER_BYTES,
 ): Promise<T> {
   const text = (await readBody(response, maxBytes)).toString('utf8');
-  const value = parsedJson(text, 'the answer is not JSON');
-  if (!isObject(value)) throw new AnswerError('the answer is not a JSON object');
+  const value = parsedJson(text, 'the response is not JSON');
+  if (!isObject(value)) throw new AnswerError('the response is not a JSON object');
   const wrong = badField(value, shape as Readonly<Record<string, Check>>);
-  if (wrong !== null) throw new AnswerError(`in the answer ${wrong} is missing or wrong`);
+  if (wrong !== null) throw new AnswerError(`the field ${wrong} of the response is missing or invalid`);
   return value as T;
 }
 
@@ -83,7 +83,7 @@ export async function rowsOf(
   const commit = numberIn(response, 'log-commit');
   const announced = numberIn(response, 'log-next-offset');
   if (offset !== null && announced < offset)
-    throw new AnswerError(`the answer goes back from offset ${offset} to ${announced}`);
+    throw new AnswerError(`the response goes back from offset ${offset} to ${announced}`);
   const mayHaveGaps = headerOf(response, 'log-gaps') === 'true';
   const records: ReadRecord[] = [];
   let next = offset;
@@ -93,7 +93,7 @@ export async function rowsOf(
       if (!ended) break;
       const record = recordOf(bytes.toString('utf8'));
       if (next !== null && (mayHaveGaps ? record.offset < next : record.offset !== next))
-        throw new AnswerError(`offset ${record.offset} where ${next} should be`);
+        throw new AnswerError(`the response has offset ${record.offset} where ${next} was expected`);
       records.push(record);
       next = record.offset + 1;
       readBytes += bytes.length;
@@ -104,14 +104,14 @@ export async function rowsOf(
   }
   // Continuing at the announced offset would skip the missing records for good.
   if (records.length === 0 && offset !== null && announced !== offset && !mayHaveGaps)
-    throw new AnswerError(`no rows from offset ${offset} to ${announced}`);
+    throw new AnswerError(`the response has no rows from offset ${offset} to ${announced}`);
   const result = { records, commit, next: records.length === 0 || next === null ? announced : next };
   return mayHaveGaps ? { ...result, mayHaveGaps } : result;
 }
 
 function numberIn(response: HttpResponse, name: string): number {
   const value = Number(headerOf(response, name) ?? Number.NaN);
-  if (!whole(value)) throw new AnswerError(`the answer has no ${name}`);
+  if (!whole(value)) throw new AnswerError(`the response has no ${name}`);
   return value;
 }
 

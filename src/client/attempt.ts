@@ -128,7 +128,12 @@ function redirectOf(response: HttpResponse, from: string, path: string): Failure
   if (protocol === 'http:' && from.startsWith('https:'))
     return retry('bad-answer', `${from} redirects to ${base}, which is not https://`, 'refused', response);
   if (protocol === 'http:' || protocol === 'https:') return { kind: 'redirect', to: base };
-  return retry('bad-answer', `a redirect to ${JSON.stringify(location)}`, 'refused', response);
+  return retry(
+    'bad-answer',
+    `the server redirects to an invalid address, ${JSON.stringify(location)}`,
+    'refused',
+    response,
+  );
 }
 
 interface KnownProblem {

@@ -44,7 +44,7 @@ export class ConnectTimeout {
     const startedMs = performance.now();
     const deadline = new Deadline(allowedMs, () => {
       this.#adaptTo(allowedMs);
-      onExpiry(new Error(`none within ${allowedMs} ms`));
+      onExpiry(new Error(`timed out after ${allowedMs} ms`));
     });
     return (isOpen) => {
       deadline.clear();
@@ -136,7 +136,7 @@ function dialWithin(connector: Connector, timeout: ConnectTimeout, dial: Dial): 
       .then((socket) => {
         ended(true);
         // undici handles errors from here on, but the stream may have failed before.
-        if (socket.destroyed) throw socket.errored ?? new Error('closed at once');
+        if (socket.destroyed) throw socket.errored ?? new Error('the connection was closed immediately');
         return socket;
       })
       .then(

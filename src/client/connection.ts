@@ -29,7 +29,8 @@ export class Connection {
   constructor(options: ClientOptions) {
     this.settings = settingsOf(options);
     const { seeds, consul, connectTimeoutMs, maxTimeoutMs, access, httpsOnly, dial } = this.settings;
-    if (seeds.length === 0 && consul === null) throw new TypeError('neither target nor consul is given');
+    if (seeds.length === 0 && consul === null)
+      throw new TypeError('either the option "target" or "consul" is required');
     this.#http = new Http(connectTimeoutMs, access, dial, maxTimeoutMs);
     this.#leader = new Addresses(seeds, httpsOnly);
     this.#readers = new Addresses(seeds, httpsOnly);

@@ -16,7 +16,7 @@ const RETRY = { firstMs: 10, maxMs: 1000 };
 /** Pause after a response without news. Keeps the loop from spinning if a server does not block. */
 const PAUSE_MS = 10;
 const MAX_ANSWER_BYTES = 512 * 1024; // fits Consul's largest value in base64
-const NOT_JSON = 'what Consul answers is not JSON where it should be';
+const NOT_JSON = 'the response from Consul contains invalid JSON';
 
 /** The leader named in the register. A hint: it is written before the new leader has reached its majority. */
 export interface RegisteredLeader {
@@ -90,7 +90,8 @@ async function read(response: HttpResponse, key: string): Promise<Seen> {
     throw new AnswerError(`HTTP status ${response.status}: ${body.slice(0, 200)}`);
   const pairs = parsedJson(body, NOT_JSON);
   const pair: unknown = Array.isArray(pairs) ? pairs[0] : null;
-  if (!isObject(pair) || pair.Key !== key) throw new AnswerError('the answer does not hold the register');
+  if (!isObject(pair) || pair.Key !== key)
+    throw new AnswerError('the response from Consul does not contain the register');
   return { index, leader: leaderIn(pair) };
 }
 

@@ -97,7 +97,7 @@ export class Http {
     // The request may have to wait for a connection.
     const allowedMs = timeoutMs + this.#connectTimeout.addedMs;
     const late = (): void =>
-      incoming.breakOff(new TimeoutError(`no whole answer from ${base} in ${allowedMs} ms`));
+      incoming.breakOff(new TimeoutError(`no complete response from ${base} in ${allowedMs} ms`));
     const deadline = new Deadline(allowedMs, late);
     const giveUp = (): void => incoming.breakOff(signal.reason);
     signal.addEventListener('abort', giveUp, { once: true });
@@ -216,7 +216,7 @@ class Incoming implements Dispatcher.DispatchHandler, AsyncIterable<Buffer> {
     this.#starts += 1;
     this.#controller = controller;
     if (this.#error) controller.abort(this.#error);
-    else if (this.#begun) this.breakOff(new Error('the connection broke in the middle of an answer'));
+    else if (this.#begun) this.breakOff(new Error('the connection broke in the middle of a response'));
   }
 
   onResponseStart(_controller: Controller, status: number, headers: HttpResponse['headers']): void {
@@ -258,7 +258,7 @@ export async function readBody({ body }: HttpResponse, maxBytes: number): Promis
   let sizeBytes = 0;
   for await (const chunk of body) {
     sizeBytes += chunk.length;
-    if (sizeBytes > maxBytes) throw new Error(`the answer is longer than ${maxBytes} bytes`);
+    if (sizeBytes > maxBytes) throw new Error(`the response is longer than ${maxBytes} bytes`);
     chunks.push(chunk);
   }
   return chunks.length === 1 ? (chunks[0] as Buffer) : Buffer.concat(chunks);

@@ -44,7 +44,7 @@ async function open(
   try {
     const { exitTimeoutMs = DEFAULT_EXIT_TIMEOUT_MS, ...others } = options;
     if (!Number.isInteger(exitTimeoutMs) || exitTimeoutMs < 0)
-      throw new TypeError(`exitTimeoutMs is ${exitTimeoutMs}`);
+      throw new TypeError(`exitTimeoutMs is ${exitTimeoutMs}: expected a whole number, 0 or higher`);
     return {
       shipper: new Shipper({ ...others, onProblem: report }),
       timeoutMs: Math.min(exitTimeoutMs, EXIT_TIMEOUT_MAX_MS),

@@ -173,7 +173,8 @@ export function pathOf(
 
 function checked<Value>(value: unknown, shape: Parameters<typeof badField>[1]): Value {
   const wrong = badField(value, shape);
-  if (wrong !== null) throw new AnswerError(`in the answer to a search ${wrong} is missing or wrong`);
+  if (wrong !== null)
+    throw new AnswerError(`the field ${wrong} of the search response is missing or invalid`);
   return value as Value;
 }
 
@@ -229,9 +230,9 @@ export async function rowsAndEndOf<End>(
     if (isObject(line) && 'end' in line) end = checked<End>(line.end, endShape);
     else if (isObject(line) && 'progress' in line) onProgress(checked(line.progress, PROGRESS));
     else records.push(foundOf(text, line));
-    if (records.length > limit) throw new AnswerError(`the answer has more than ${limit} rows`);
+    if (records.length > limit) throw new AnswerError(`the response has more than ${limit} rows`);
   }
-  if (end === null) throw new AnswerError('the answer has no end');
+  if (end === null) throw new AnswerError('the response was cut off before its last line');
   return { records, end, sizeBytes };
 }
 
@@ -242,7 +243,8 @@ async function answerOf(
 ): Promise<Answer> {
   const answer = await rowsAndEndOf<SearchEnd>(response, limit, END, onProgress);
   const { records, end } = answer;
-  if (end.complete !== (end.cursor === null)) throw new AnswerError('the answer has no end');
+  if (end.complete !== (end.cursor === null))
+    throw new AnswerError('the response was cut off before its last line');
   // As a failed attempt, it is reported and repeated after a pause.
   if (end.reason === 'error' && records.length === 0 && end.error?.code !== TOO_COSTLY)
     throw new AnswerError(`the search failed: ${end.error?.detail}`);

@@ -61,7 +61,10 @@ export class SendQueue {
 
   /** Adds the records of one `send`. Throws ClientError queue-full, or TypeError as `BatchBuilder.add`. */
   add(records: Sendable | readonly Sendable[]): PendingSend {
-    if (this.full) throw new ClientError('queue-full', 'too much waits to be sent', { outcome: 'refused' });
+    if (this.full)
+      throw new ClientError('queue-full', 'the send queue is full: wait for earlier sends to finish', {
+        outcome: 'refused',
+      });
     if (!this.#builder.accepts(records)) this.#close();
     let from = this.#builder.sizeBytes;
     let count = this.#builder.add(records);

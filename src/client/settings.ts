@@ -113,7 +113,8 @@ export const inPartition = (path: string, partition: number | undefined): string
   partition === undefined ? path : `${path}${path.includes('?') ? '&' : '?'}partition=${partition}`;
 
 function validPartition(partition: number): number {
-  if (!Number.isInteger(partition) || partition < 0) throw new TypeError(`partition is ${partition}`);
+  if (!Number.isInteger(partition) || partition < 0)
+    throw new TypeError(`partition is ${partition}: expected a whole number, 0 or higher`);
   return partition;
 }
 
@@ -162,7 +163,10 @@ export function accessOf({ token = '', ca }: { token?: string | (() => string); 
 
 function validConsul({ urls, cluster = 'default', ...access }: ConsulOptions): ConsulSettings {
   if (urls.length === 0) throw new TypeError('consul.urls is empty');
-  if (!/^[a-z0-9-]+$/.test(cluster)) throw new TypeError(`consul.cluster is ${JSON.stringify(cluster)}`);
+  if (!/^[a-z0-9-]+$/.test(cluster))
+    throw new TypeError(
+      `consul.cluster is ${JSON.stringify(cluster)}: expected lower-case letters, digits and dashes`,
+    );
   return { urls: urls.map(validUrl), cluster, ...accessOf(access) };
 }
 

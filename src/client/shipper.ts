@@ -69,13 +69,15 @@ export class Shipper {
 
   /** Throws a TypeError for a wrong option. */
   constructor({ maxQueuedBytes = DEFAULT_MAX_QUEUED_BYTES, onProblem, ...options }: ShipperOptions) {
-    if (!(maxQueuedBytes > 0)) throw new TypeError(`maxQueuedBytes is ${maxQueuedBytes}`);
+    if (!(maxQueuedBytes > 0))
+      throw new TypeError(`maxQueuedBytes is ${maxQueuedBytes}: expected a number above 0`);
     this.#maxQueuedBytes = maxQueuedBytes;
     this.#onProblem = onProblem;
     this.#connection = new Connection({
       ...options,
       onRetry: ({ detail, failingMs }) => {
-        if (failingMs >= FAILING_REPORT_MS) this.#report('failing', `lines wait for the loggers: ${detail}`);
+        if (failingMs >= FAILING_REPORT_MS)
+          this.#report('failing', `lines are queued until the loggers accept them: ${detail}`);
       },
     });
     this.#queue = new LineQueue({
@@ -121,7 +123,7 @@ export class Shipper {
     await this.#connection.close();
     const { cut, dropped, unconfirmed } = this.#counts;
     if (cut + dropped + unconfirmed > 0)
-      this.#onProblem(`lines in all: ${dropped} dropped, ${unconfirmed} not confirmed, ${cut} cut`);
+      this.#onProblem(`total lines: ${dropped} dropped, ${unconfirmed} not confirmed, ${cut} cut`);
     return { ...this.#counts };
   }
 
@@ -159,7 +161,8 @@ export class Shipper {
         // A logger with a lower limit refuses what another may have stored, and smaller parts could store it twice.
         if (UNACCEPTABLE.includes(code)) break;
         if (FORGOTTEN.includes(code)) this.#producer = newProducer();
-        else if (!signal.aborted) this.#report('refused', `lines are refused, and wait: ${messageOf(error)}`);
+        else if (!signal.aborted)
+          this.#report('refused', `lines were rejected, and stay queued: ${messageOf(error)}`);
         await sleep(REFUSED_WAIT_MS, undefined, { signal }).catch(() => undefined);
       }
     }

@@ -23,7 +23,7 @@ export const MEMBER = object({
   peer: { ...text, description: 'host:port of its replication listener' },
   api: { ...textOrNull, description: 'Base URL of its HTTP API; null until this logger has received it' },
   role,
-  connected: { ...flag, description: 'To the leader' },
+  connected: { ...flag, description: 'Whether it is connected to the leader' },
   end: {
     ...countOrNull,
     description:
@@ -74,7 +74,10 @@ const BUCKET = object({
     ...countOrNull,
     description: 'For how long something committed has been unsaved; 0 if all is saved',
   },
-  unsavedBytes: { ...INT64, description: 'They stay on the volume, whatever its retention' },
+  unsavedBytes: {
+    ...INT64,
+    description: 'Records that are not in the bucket yet stay on the volume, regardless of its retention',
+  },
   problem: { ...textOrNull, description: 'Why this logger cannot use the bucket' },
   damage: { ...textOrNull, description: 'The last object that was found missing or damaged since the start' },
 });
@@ -170,7 +173,7 @@ export const STATUS = object(
     open: {
       type: 'array',
       items: OPENING,
-      description: "Where this logger's settings leave pods' logs unprotected. Omitted if nowhere",
+      description: 'The settings of this logger that leave pod logs unprotected. Omitted if there are none',
     },
     warnings: {
       type: 'array',
@@ -205,7 +208,7 @@ export const STATS_SAMPLE = object({
   },
   append: {
     anyOf: [QUANTILES, none],
-    description: 'From an append request until its answer; null if there was none',
+    description: 'From an append request until its response; null if there was none',
   },
   fsync: { anyOf: [QUANTILES, none], description: 'fdatasync of the log' },
   lag: {
@@ -310,7 +313,7 @@ export const TRANSFER_BEGUN = object({
 export const WANTED_MEMBERS = object({
   ids: {
     anyOf: [{ type: 'array', minItems: 1, uniqueItems: true, items: text }, none],
-    description: 'All members that there should be; null withdraws the order',
+    description: 'The complete list of desired members; null withdraws the request',
   },
 });
 
@@ -318,7 +321,7 @@ export const MEMBERSHIP = object({
   wanted: {
     anyOf: [{ type: 'array', items: text }, none],
     description:
-      'The ids that an operator has ordered; null for none, and on Kubernetes, where the StatefulSet decides',
+      'The ids that an operator has requested; null for none, and on Kubernetes, where the StatefulSet decides',
   },
   members: { type: 'array', items: MEMBER, description: 'The loggers that count in majorities now' },
 });
@@ -337,14 +340,14 @@ export const GIVEN_UP = object({ id: { ...text, description: 'The logger that no
 export const BACKUP_WAIT_MS = 10_000;
 
 export const BACKUP_MADE = object({
-  url: { ...text, description: 'Of the backup, as DLOG_RESTORE_FROM takes it' },
+  url: { ...text, description: 'The URL of the backup, for DLOG_RESTORE_FROM' },
   timestamp: { ...INT64, description: 'The log time of the backup, in milliseconds since 1970' },
 });
 export interface BackupMade extends ValueOf<typeof BACKUP_MADE> {}
 
 export const ERASURE = object(
   {
-    topic: { ...textOrNull, description: 'Of the last request; null if there was none' },
+    topic: { ...textOrNull, description: 'The topic of the last request; null if there was none' },
     below: { type: 'array', items: count, description: 'By partition; empty if the topic did not exist' },
     pending: { type: 'array', items: text, description: 'The copies that are being erased' },
     remaining: { type: 'array', items: text, description: 'Why other copies cannot be reached' },

@@ -42,14 +42,18 @@ export const ERASURE_PLAN = object({
   deletedIds: {
     type: 'array',
     items: text,
-    description: 'Of deleted topics with this name, which are erased whole',
+    description: 'The ids of deleted topics with this name, which are erased completely',
   },
-  deletedBelow: { ...count, description: 'So are all that were created below this log offset' },
+  deletedBelow: {
+    ...count,
+    description:
+      'Deleted topics with this name that were created below this log offset are also erased completely',
+  },
   backups: {
     type: 'array',
     items: object({ url: text, count }),
     description:
-      "The backups that go, by folder: this log's, and then those of lost logs that it was restored from",
+      "The backups that are deleted, by folder: this log's, and then those of lost logs that it was restored from",
   },
   remaining: { type: 'array', items: text, description: 'The copies that cannot be reached now' },
 });

@@ -68,7 +68,7 @@ export interface AppendResult extends ValueOf<typeof APPEND_RESULT> {}
 
 export const LINES_RESULT = object({
   offset: { ...count, description: 'Offset of the first record' },
-  count: { ...count, description: 'Records that were stored; blank lines are none' },
+  count: { ...count, description: 'Records that were stored; blank lines do not count' },
   epoch: { ...positive, description: 'Epoch in which the first record was stored' },
   truncated: { ...count, description: 'Records among them that were cut to the size limit' },
 });
@@ -164,24 +164,28 @@ export const TOPIC = object(
     first: { ...count, description: 'Offset of the first record that is kept, in partition 0' },
     commit: { ...count, description: 'Offset after the last committed record, in partition 0' },
     partitions: { type: 'array', items: PARTITION },
-    settings: { type: 'object', additionalProperties: text, description: 'Those that are set' },
+    settings: {
+      type: 'object',
+      additionalProperties: text,
+      description: 'The settings that are set explicitly',
+    },
     timestampType: {
       enum: ['LogAppendTime', 'CreateTime'],
       description: 'With CreateTime, records keep their `createTime`',
     },
     usage: TOPIC_USAGE,
-    isDefault: { ...flag, description: 'True for the default topic, in answers about that topic alone' },
+    isDefault: { ...flag, description: 'True for the default topic, in responses about that topic alone' },
   },
   ['usage', 'isDefault'],
 );
 
 export const TOPIC_CHANGE = object(
   {
-    partitions: { ...positive, description: 'Their number. It can only rise' },
+    partitions: { ...positive, description: 'The number of partitions. It can only increase' },
     settings: {
       type: 'object',
       additionalProperties: { type: ['string', 'number', 'boolean', 'null'] },
-      description: "By Kafka's names, such as `retention.ms`. Null takes a setting back",
+      description: 'By their Kafka names, such as `retention.ms`. Null resets a setting',
     },
   },
   ['partitions', 'settings'],
@@ -189,7 +193,10 @@ export const TOPIC_CHANGE = object(
 export interface TopicChange extends ValueOf<typeof TOPIC_CHANGE> {}
 export interface TopicInfo extends ValueOf<typeof TOPIC> {}
 
-const partial = { ...flag, description: 'True while Kubernetes has not decided about some topics' };
+const partial = {
+  ...flag,
+  description: 'True while Kubernetes has not finished the access checks for some topics',
+};
 
 export const TOPICS = object(
   { topics: { type: 'array', items: TOPIC, description: 'The default topic comes first' }, partial },

@@ -161,7 +161,7 @@ export const SEARCH_END = object(
     complete: { ...flag, description: 'True if there are no further matches' },
     reason: {
       enum: ['complete', 'limit', 'timeout', 'error'],
-      description: 'Why the answer ends here. After `limit`, the rest may have no match',
+      description: 'Why the response ends here. After `limit`, the rest may have no match',
     },
     cursor: {
       ...textOrNull,
@@ -198,7 +198,7 @@ export const CONTEXT_END = object(
 export interface ContextEnd extends ValueOf<typeof CONTEXT_END> {}
 
 export const CONTEXT_LINE = {
-  description: 'A row, or the last line. An answer without `end` was cut off',
+  description: 'A row, or the last line. A response without `end` was cut off',
   oneOf: [SEARCH_ROW, object({ end: CONTEXT_END })],
 };
 export type ContextLine = SearchRow | { readonly end: ContextEnd };
@@ -212,7 +212,7 @@ const summary = {
   complete: { ...flag, description: 'False if topics are missing, or time sufficed only for the newest' },
   cursor: {
     ...text,
-    description: 'After a timeout: repeat the request with it to get numbers that cover more',
+    description: 'After a timeout: repeat the request with it to get aggregations that cover more records',
   },
   hints,
   ...SEARCH_PROGRESS.properties,
@@ -237,7 +237,7 @@ export const RANKING_END = object(
 export interface RankingEnd extends ValueOf<typeof RANKING_END> {}
 
 export const SEARCH_LINE = {
-  description: 'A row, progress if it was asked for, or the last line. An answer without `end` was cut off',
+  description: 'A row, progress if it was asked for, or the last line. A response without `end` was cut off',
   oneOf: [
     SEARCH_ROW,
     object({ progress: SEARCH_PROGRESS }),
@@ -368,7 +368,10 @@ export const SEARCH_FIELDS = object(
         {
           name: text,
           count: { ...positive, description: 'Records that have it' },
-          type: { enum: ['text', 'number', 'duration', 'size'], description: 'That of most of its values' },
+          type: {
+            enum: ['text', 'number', 'duration', 'size'],
+            description: 'The type of most of its values',
+          },
           distinct: { ...count, description: 'Different values; a lower bound unless `exact`' },
           exact,
           values,
@@ -442,7 +445,10 @@ export const SEARCH_PATTERNS = object(
 );
 export interface SearchPatterns extends ValueOf<typeof SEARCH_PATTERNS> {}
 
-const WORKLOAD = { namespace: text, workload: { ...text, description: 'Or else the service' } } as const;
+const WORKLOAD = {
+  namespace: text,
+  workload: { ...text, description: 'The workload, or else the service' },
+} as const;
 
 export const SEARCH_CHANGE = object(
   {

@@ -27,7 +27,7 @@ const time = (description: string) =>
 const NAMES = {
   cluster: { ...text, description: 'Only if the lines are from several, or the query selects by cluster' },
   namespace: text,
-  workload: { ...text, description: 'Or else the pod, or the service' },
+  workload: { ...text, description: 'The workload, or else the pod or the service' },
 } as const;
 const OPTIONAL_NAMES = ['cluster', 'namespace', 'workload'] as const;
 

@@ -97,7 +97,7 @@ export class Coordinator {
     )
       throw new GroupRefusal('INVALID_SESSION_TIMEOUT');
     if (request.protocols.length > PROTOCOLS_MAX)
-      throw new GroupRefusal('INVALID_REQUEST', `A member may offer ${PROTOCOLS_MAX} protocols`);
+      throw new GroupRefusal('INVALID_REQUEST', `A member may offer at most ${PROTOCOLS_MAX} protocols`);
     const found = this.#activeGroup(id);
     if (found?.kind === 'consumer' && found.status !== 'Empty')
       return joinAsClassic(found, request, this.#parts);
@@ -119,7 +119,7 @@ export class Coordinator {
     if (sizeBytes > GROUP_ASSIGNMENTS_MAX_BYTES)
       throw new GroupRefusal(
         'GROUP_MAX_SIZE_REACHED',
-        `The assignments of a group may take ${GROUP_ASSIGNMENTS_MAX_BYTES} bytes`,
+        `The assignments of a group may take at most ${GROUP_ASSIGNMENTS_MAX_BYTES} bytes`,
       );
     if (sizeBytes > assignedBytes(group.members.values()) && this.#room.staysOverfull(id))
       throw new GroupRefusal('GROUP_MAX_SIZE_REACHED', 'There are too many groups and members');

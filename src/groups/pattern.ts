@@ -10,10 +10,13 @@ const EXPANDED_MAX_CHARS = 2_000;
 /** Rejects with GroupRefusal. */
 export async function compilePattern(pattern: string): Promise<(name: string) => boolean> {
   const refusal = (text: string): GroupRefusal => new GroupRefusal('INVALID_REGULAR_EXPRESSION', text);
-  if (pattern.length > PATTERN_MAX_CHARS) throw refusal(`It is longer than ${PATTERN_MAX_CHARS} characters`);
-  if (expandedChars(pattern) > EXPANDED_MAX_CHARS) throw refusal('Its counts in {} are too high');
+  if (pattern.length > PATTERN_MAX_CHARS)
+    throw refusal(`The regular expression is longer than ${PATTERN_MAX_CHARS} characters`);
+  if (expandedChars(pattern) > EXPANDED_MAX_CHARS)
+    throw refusal('The repetition counts in {} of the regular expression are too high');
   // Names are ASCII.
-  if (foldsWideRange(pattern)) throw refusal('With (?i) it may have only ASCII characters');
+  if (foldsWideRange(pattern))
+    throw refusal('With (?i), the regular expression may contain only ASCII characters');
   const { RE2JS, RE2JSException } = await import('re2js');
   try {
     const expression = RE2JS.compile(pattern);

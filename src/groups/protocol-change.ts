@@ -31,7 +31,7 @@ export function asConsumerGroup(group: ClassicGroup, topics: readonly GroupTopic
       'GROUP_ID_NOT_FOUND',
       `Group ${group.id} has members with the classic protocol ${reason}`,
     );
-  if (group.protocolType !== CONSUMER) throw refusal('that are no consumers');
+  if (group.protocolType !== CONSUMER) throw refusal('that are not consumers');
   const members: StoredConsumerMember[] = [];
   let sizeBytes = 0;
   for (const member of group.members.values()) {
@@ -41,7 +41,7 @@ export function asConsumerGroup(group: ClassicGroup, topics: readonly GroupTopic
     const subscription = decodeSubscription(metadata);
     const assignment = decodeAssignment(member.assignment);
     if (subscription === null || assignment === null || assignment.hasUserData)
-      throw refusal('and an assignor of their own');
+      throw refusal('and a custom assignor');
     const assigned = keysOf(assignment.partitions, topics);
     const kept = new Set(assigned);
     const { id, instanceId, clientId, clientHost, rebalanceTimeoutMs, sessionTimeoutMs } = member;

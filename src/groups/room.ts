@@ -94,11 +94,11 @@ export class Room {
       throw new GroupRefusal('GROUP_MAX_SIZE_REACHED', text);
     };
     if (growth.members > 0 && group.members >= GROUP_MEMBERS_MAX)
-      refuse(`A group may have ${GROUP_MEMBERS_MAX} members`);
+      refuse(`A group may have at most ${GROUP_MEMBERS_MAX} members`);
     if (growth.bytes <= 0 && storedBytesOf(growth) <= 0) return;
     if (storedBytesOf(group) + storedBytesOf(growth) > GROUP_MAX_BYTES)
       refuse(
-        `The members of a group may take ${GROUP_MAX_BYTES} bytes, and its ${group.members} members take ${storedBytesOf(group)}. ` +
+        `The members of a group may take at most ${GROUP_MAX_BYTES} bytes, and its ${group.members} members take ${storedBytesOf(group)}. ` +
           'For more members on many topics, use group.protocol=consumer with a pattern that the broker matches',
       );
     const tooMany = 'There are too many groups and members';

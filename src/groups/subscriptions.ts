@@ -42,7 +42,7 @@ export class Subscriptions {
     if (new Set(keys).size > GROUP_PATTERNS_MAX)
       throw new GroupRefusal(
         'GROUP_MAX_SIZE_REACHED',
-        `A group may have ${GROUP_PATTERNS_MAX} different subscriptions with a pattern`,
+        `A group may have at most ${GROUP_PATTERNS_MAX} different subscriptions with a pattern`,
       );
   }
 

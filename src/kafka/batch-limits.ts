@@ -41,7 +41,7 @@ export function sizeRefusal(
   const { maxMessageBytes } = settings;
   const limit =
     sizeBytes > limits.messageBytes
-      ? `no topic takes more than ${limits.messageBytes}, whatever its max.message.bytes is`
+      ? `no topic accepts more than ${limits.messageBytes}, regardless of its max.message.bytes`
       : maxMessageBytes === null
         ? `${limits.batchBytes} are allowed unless the topic has a higher max.message.bytes`
         : `max.message.bytes of the topic is ${maxMessageBytes}`;
@@ -96,7 +96,7 @@ type Check = (key: Buffer | null, timeMs: number) => string | null;
 export async function recordErrorsOf(batch: Buffer, { code, extra }: LoggerError): Promise<RecordError[]> {
   const find = (check: Check) => inspectBatch(batch, (plain) => badRecords(plain, check));
   if (code === 'key-required')
-    return find((key) => (key === null ? 'a compacted topic takes no record without a key' : null));
+    return find((key) => (key === null ? 'the topic is compacted, so every record needs a key' : null));
   if (code !== 'invalid-timestamp') return [];
   const [minMs, maxMs] = [Number(extra.minMs), Number(extra.maxMs)];
   return find((_, timeMs) =>

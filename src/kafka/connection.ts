@@ -114,7 +114,7 @@ export class Connection {
   end(): void {
     this.#isEnding = true;
     this.#responder.hurry();
-    if (this.#answers.length === 0) this.close('shutdown', 'the logger stops');
+    if (this.#answers.length === 0) this.close('shutdown', 'the logger is shutting down');
   }
 
   close(reason: CloseReason, detail: string): void {
@@ -208,7 +208,7 @@ export class Connection {
   #refuseOversized(head: FrameHead, maxBytes: number): void {
     const excess = `${head.sizeBytes} bytes; ${maxBytes} are allowed`;
     const other = protocolOf(this.#frames.firstBytes);
-    if (other !== null) throw new Refusal('not-kafka', `it speaks ${other}, not Kafka's protocol`);
+    if (other !== null) throw new Refusal('not-kafka', `it speaks ${other}, not the Kafka protocol`);
     if (this.#isLoggingIn || !canRefuse(head))
       throw new Refusal('too-large', `it sent a request of ${excess}`);
     if (this.#answers.length > 0) return;
@@ -268,7 +268,7 @@ export class Connection {
     void this.#ticket.wait(false).then((hasRoom) => {
       this.#awaitsRoom = false;
       if (hasRoom) this.#advance();
-      else this.close('overloaded', 'there was no room for its request');
+      else this.close('overloaded', 'there was not enough memory for its request');
     });
     return false;
   }
@@ -308,7 +308,7 @@ export class Connection {
     this.#socket.uncork();
     if (this.#socket.writableNeedDrain) this.#sendingSinceMs ??= performance.now();
     else this.#responder.release();
-    if (this.#answers.length === 0 && this.#isEnding) this.close('shutdown', 'the logger stops');
+    if (this.#answers.length === 0 && this.#isEnding) this.close('shutdown', 'the logger is shutting down');
     else if (this.#options.session.isRefused) this.close('unauthenticated', 'its token is not valid');
     else this.#advance();
   }

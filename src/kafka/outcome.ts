@@ -61,4 +61,4 @@ export async function eachOnce<Entry, Answer>(
   return answers;
 }
 
-const DUPLICATE = outcome(KAFKA_ERRORS.INVALID_REQUEST, 'The request names this twice');
+const DUPLICATE = outcome(KAFKA_ERRORS.INVALID_REQUEST, 'The request names this resource more than once');

@@ -234,7 +234,7 @@ export class Responder {
     // Fetch has counted its records already.
     if (sizeBytes <= this.#memory.held + SHORT_RESPONSE_BYTES) return chunks;
     if ((await this.#memory.hold(sizeBytes, 'volume')) || this.#leaving.signal.aborted) return chunks;
-    throw new Refusal('overloaded', `there was no room for its response of ${sizeBytes} bytes`);
+    throw new Refusal('overloaded', `there was not enough memory for its response of ${sizeBytes} bytes`);
   }
 
   async #handle(

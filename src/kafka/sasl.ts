@@ -136,4 +136,4 @@ export class Session {
 
 /** Clients give up after an error of authentication or authorization, but connect again after a closed connection. */
 const undecided = (): Refusal =>
-  new Refusal('refused', 'the API server of Kubernetes has not decided about its access');
+  new Refusal('refused', 'the Kubernetes API server has not finished checking its access');

@@ -52,7 +52,10 @@ export class FetchMemory {
       return 0;
     };
     if (account.arbiter.take(attempt) || (await account.arbiter.wait(attempt, leaving))) return;
-    throw new Refusal(leaving.aborted ? 'shutdown' : 'overloaded', 'there was no room for its Fetch');
+    throw new Refusal(
+      leaving.aborted ? 'shutdown' : 'overloaded',
+      'there was not enough memory for its Fetch',
+    );
   }
 
   /** Returns the room that the decoded request does not need. */

@@ -26,8 +26,8 @@ export class ConfigError extends Error {
   constructor(problems: readonly string[]) {
     super(
       problems.length === 1
-        ? `wrong configuration: ${problems[0]}`
-        : `wrong configuration:\n${problems.map((problem) => `  ${problem}`).join('\n')}`,
+        ? `invalid configuration: ${problems[0]}`
+        : `invalid configuration:\n${problems.map((problem) => `  ${problem}`).join('\n')}`,
     );
     this.problems = problems;
   }

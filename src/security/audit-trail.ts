@@ -47,7 +47,10 @@ export class AuditTrail implements AuditStore {
     if (line === null || queue.chars >= WAITING_CHARS_MAX) {
       queue.leftOut += 1;
       if (line !== null)
-        this.#warn(queue.leftOut, 'Too many audit entries wait, so new ones are only counted');
+        this.#warn(
+          queue.leftOut,
+          'Too many audit entries are waiting to be stored, so new ones are only counted',
+        );
     } else if (partition !== 'uses' || this.#isNew(entry)) {
       const text = this.#textOf(line);
       queue.lines.push(text);
@@ -67,7 +70,7 @@ export class AuditTrail implements AuditStore {
   /** Call it after the last `flush`. */
   reportUnsent(): void {
     const lost = this.#queues.reduce((sum, { lines, leftOut }) => sum + lines.length + leftOut, 0);
-    if (lost > 0) this.#warn(lost, 'The logger stops before all audit entries are stored');
+    if (lost > 0) this.#warn(lost, 'The logger is stopping before all audit entries are stored');
   }
 
   #isNew({ identity, address, action, topics, asked, detail, outcome }: AuditEntry): boolean {

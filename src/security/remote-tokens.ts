@@ -34,7 +34,7 @@ export async function readRemoteTokens(
   for (const name of names) {
     const file = join(directory, name);
     if (CLUSTER_NAME.test(name)) digests.set(name, await digestsIn(file).catch(note));
-    else note(`${file}: the name of a cluster has up to 63 lowercase letters, digits and hyphens`);
+    else note(`${file}: the name of a cluster must have at most 63 lowercase letters, digits and hyphens`);
   }
   // The shortest files come first, so that a long one cannot use up the limit of the others.
   let count = 0;

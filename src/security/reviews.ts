@@ -113,7 +113,10 @@ export class Reviews {
       waiting.length >= WAITING_MAX ||
       waiting.filter((one) => one === address).length >= WAITING_PER_ADDRESS_MAX
     )
-      throw new LoggerError('access-unavailable', 'too many unknown tokens wait for their review');
+      throw new LoggerError(
+        'access-unavailable',
+        'too many unknown tokens are waiting to be checked by Kubernetes',
+      );
     waiting.push(address);
     return await Promise.resolve(this.#ofUnknown.run(review, address)).finally(() =>
       waiting.splice(waiting.indexOf(address), 1),

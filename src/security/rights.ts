@@ -113,7 +113,10 @@ export class Rights {
     if (lack === undefined) return null;
     const failures = questionsOf(lack).map(([role, topic]) => this.#leases[role].get(topic)?.failure);
     const reason = failures.find(Boolean)?.reason ?? 'their reviews are still running';
-    return new LoggerError('access-unavailable', `Kubernetes has not decided about some topics: ${reason}`);
+    return new LoggerError(
+      'access-unavailable',
+      `Kubernetes has not finished the access checks for some topics: ${reason}`,
+    );
   }
 
   /** A request that names no topic needs its role for any one. */

@@ -23,7 +23,7 @@ export function linesOf<Rest extends object>(
     if (token === '' || token.startsWith('#')) continue;
     if (!TOKEN.test(token) || token.length < MIN_TOKEN_CHARS || token.length > maxChars)
       throw new Error(
-        `${file}, line ${index + 1}: a token has ${MIN_TOKEN_CHARS} to ${maxChars} letters, digits and -._~+/`,
+        `${file}, line ${index + 1}: a token must have ${MIN_TOKEN_CHARS} to ${maxChars} letters, digits and -._~+/`,
       );
     const rest = parse(words);
     if (typeof rest === 'string') throw new Error(`${file}, line ${index + 1}: ${rest}`);

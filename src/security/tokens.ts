@@ -138,7 +138,7 @@ async function grantedIn(directory: string): Promise<Granted[]> {
         : linesOf(file, content, limitsIn).map((line) => ({ ...line, role }));
     for (const line of lines) tokens.push({ ...line, holder });
   }
-  if (tokens.length === 0) throw new Error(`${directory} contains no files of tokens (${ROLES.join(', ')})`);
+  if (tokens.length === 0) throw new Error(`${directory} contains no token files (${ROLES.join(', ')})`);
   if (tokens.length > MAX_TOKENS)
     throw new Error(`${directory} contains ${tokens.length} tokens, but at most ${MAX_TOKENS} are allowed`);
   return tokens;
@@ -152,7 +152,7 @@ function proxyIn(words: readonly string[]): { readonly proxy: ProxyHeaders } | s
   const [user, groups, prefix] = ['user-header', 'groups-header', 'prefix'].map((key) => given.get(key));
   const isEachKnown = [user, groups, prefix].filter(Boolean).length === words.length;
   if (user === undefined || !isEachKnown || !words.every((word) => PROXY_WORD.test(word)))
-    return "a proxy's token is followed by user-header=…, and perhaps by groups-header=… and prefix=…";
+    return "a proxy's token must be followed by user-header=…, and optionally by groups-header=… and prefix=…";
   return { proxy: { user: user.toLowerCase(), groups: groups?.toLowerCase(), prefix: prefix ?? '' } };
 }
 

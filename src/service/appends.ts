@@ -200,7 +200,7 @@ function timeRefusalOf(
   const [timeMs, side] = times.minMs < minMs ? [times.minMs, 'before'] : [times.maxMs, 'after'];
   return new LoggerError(
     'invalid-timestamp',
-    `the time ${timeMs} lies further ${side} ${nowMs} than message.timestamp.${side}.max.ms of the topic allows`,
+    `the time ${timeMs} is further ${side} ${nowMs} than message.timestamp.${side}.max.ms of the topic allows`,
     { extra: { minMs, maxMs } },
   );
 }

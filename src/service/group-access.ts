@@ -92,9 +92,13 @@ export class GroupAccess implements Groups {
         await coordinator.currentTable();
       const { first, commit } = this.#topics.named(topic).partition(partition).offsets;
       if (offset > commit)
-        throw new LoggerError('offset-out-of-range', `${topic} is committed up to offset ${commit}`, {
-          extra: { first, commit },
-        });
+        throw new LoggerError(
+          'offset-out-of-range',
+          `the offset is beyond the end of ${topic}, which is committed up to offset ${commit}`,
+          {
+            extra: { first, commit },
+          },
+        );
       requireIdle(coordinator, group);
       return coordinator.commit(group, NO_MEMBER, [
         { ...inPartition(topic, partition), offset, leaderEpoch: -1, metadata: '' },

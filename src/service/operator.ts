@@ -36,7 +36,7 @@ export class Operator {
     // A change waits for wanted members that are missing, but removes unwanted ones at once. Without this
     // check, a typing error could leave the leader alone.
     if (ids !== null && !members.some(({ id }) => ids.includes(id)))
-      throw new LoggerError('invalid-request', 'none of the ids is a present member');
+      throw new LoggerError('invalid-request', 'none of the ids is a current member');
     this.#want(ids);
   }
 

@@ -30,7 +30,10 @@ const OURS = [
 /** Call it before any append, deletion or change that a client asks for. No right allows those in the audit's topic. */
 export function refuseIfAudit({ name, settings }: Pick<ServedTopic, 'name' | 'settings'>): void {
   if (settings.isAudit)
-    throw new LoggerError('forbidden', `only loggers write ${name}, and only its declaration changes it`);
+    throw new LoggerError(
+      'forbidden',
+      `${name} is the audit topic: only loggers can write to it, and only its declaration can change it`,
+    );
 }
 
 /**

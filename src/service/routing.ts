@@ -99,10 +99,11 @@ export class Routing {
     const { settings, name } = topic;
     this.#unusedSince.delete(topic);
     if (topic !== parent && !takesRoutedLines(settings, parent)) {
-      const remedy = 'to store them there, set its managed.by=pattern, or its otlp.format=line';
+      const remedy =
+        'to store them in the topic itself, give it the setting managed.by=pattern or otlp.format=line';
       this.#warn(
         name,
-        `The topic ${name} is a user's, so the records of its key go to ${parent.name}: ${remedy}`,
+        `The topic ${name} was created by a user, so the records that would be routed to it go to ${parent.name}: ${remedy}`,
       );
       return parent;
     }
@@ -183,7 +184,7 @@ export class Routing {
   get shortage(): string | null {
     const used = this.#parts.log.tables.atEnd.partitionCount;
     if (used + SPARE_PARTITIONS < PARTITIONS_MAX) return null;
-    return `there are ${used} of ${PARTITIONS_MAX} possible partitions: delete topics, or shorten their retention.ms`;
+    return `${used} of ${PARTITIONS_MAX} possible partitions are in use: delete topics, or shorten their retention.ms`;
   }
 
   /** Implements `Topics.shortageIn`. */

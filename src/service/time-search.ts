@@ -97,7 +97,7 @@ export class TimeSearch {
       if (readBytes >= this.#bounds.searchBytes)
         throw new LoggerError(
           'not-ready',
-          `the times of the records are read up to offset ${from} of ${commit}`,
+          `this logger is still reading the times of the records, and has reached offset ${from} of ${commit}; retry the request`,
         );
       let maxMs = NO_TIME;
       const { next, bytes } = await this.#scan(from, commit, (_, timestampMs) => {

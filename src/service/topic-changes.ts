@@ -36,7 +36,7 @@ export function requireTopicName(name: string): void {
   if (TOPIC_NAME.test(name)) return;
   throw new LoggerError(
     'invalid-request',
-    `${JSON.stringify(name.slice(0, 300))} is no topic name: expected letters, digits, dots, dashes and underscores, 249 at most`,
+    `${JSON.stringify(name.slice(0, 300))} is not a valid topic name: expected letters, digits, dots, dashes and underscores, 249 at most`,
   );
 }
 
@@ -58,7 +58,7 @@ function requirePartitions(count: number): void {
   if (Number.isInteger(count) && count >= 1 && count <= TOPIC_PARTITIONS_MAX) return;
   throw new LoggerError(
     'invalid-partitions',
-    `a topic has 1 to ${TOPIC_PARTITIONS_MAX} partitions, not ${count}`,
+    `a topic must have 1 to ${TOPIC_PARTITIONS_MAX} partitions, not ${count}`,
   );
 }
 
@@ -252,7 +252,7 @@ export class TopicChanges {
 
   /** `isDeclared` is true only for a creation. A topic that clients could write must never pass for the audit. */
   #requireAuditCreation(name: string, isDeclared = false): void {
-    const reason = `it is for the declaration of ${AUDIT_TOPIC}, while no user's topic has that name`;
+    const reason = `the value is reserved for the declaration of ${AUDIT_TOPIC}, and only if no user has created a topic with that name`;
     if (name !== AUDIT_TOPIC || !isDeclared) throw settingRefusal(name, 'managed.by', reason);
   }
 

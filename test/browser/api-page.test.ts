@@ -24,7 +24,8 @@ test('/docs of a follower names the page from which an append works', async (t) 
   follower.logger.follow({ id: 'logger-1', api: leader.url });
   const browser = await startBrowser(t);
   const refused = await appendFrom(browser, `${follower.url}/docs`);
-  const [, docs] = /logger-1 leads: repeat the call from its page, (http[^"]*)"/.exec(refused) ?? [];
+  const [, docs] =
+    /logger-1 is the leader: send the request from its API page, (http[^"]*)"/.exec(refused) ?? [];
   assert.ok(docs !== undefined, refused);
   assert.match(await appendFrom(browser, docs), /"offset": 0,\s*"count": 2/);
 });

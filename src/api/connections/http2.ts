@@ -4,7 +4,7 @@ import type { Socket } from 'node:net';
 import type { RateLimitedLog } from '../../lib/rate-limited-log.ts';
 
 const REMEDY =
-  'distributed-logger takes OTLP over HTTP, not gRPC: set OTEL_EXPORTER_OTLP_PROTOCOL=http/protobuf, or use the exporter otlp_http of the Collector';
+  'distributed-logger accepts OTLP over HTTP, not gRPC: set OTEL_EXPORTER_OTLP_PROTOCOL=http/protobuf, or use the exporter otlp_http of the Collector';
 
 const PREFACE = 'PRI * HTTP/2.0';
 const TLS_HANDSHAKE = 0x16;

@@ -16,8 +16,8 @@ import { paced } from './pacing.ts';
 const SMALL_BODY_BYTES = 64 * 1024;
 
 const REFUSALS: Readonly<Record<AppendRefusal, Answer>> = {
-  'too-many-requests': refusal('too-many-requests', 'the limit of pending appends is reached'),
-  overloaded: refusal('overloaded', 'the pending appends have reached their limit of bytes'),
+  'too-many-requests': refusal('too-many-requests', 'too many appends are pending; retry later'),
+  overloaded: refusal('overloaded', 'the pending appends have reached their size limit; retry later'),
 };
 
 function refusal(code: AppendRefusal, detail: string): Answer {

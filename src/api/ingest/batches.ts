@@ -144,7 +144,7 @@ export class Batches implements LineSink {
     if (this.#batches === BATCHES_PER_PRODUCER)
       throw new LoggerError(
         'body-too-large',
-        `with producer header fields, this body must end after ${this.#records} lines`,
+        `the body is too large for a request with Producer-* headers: send at most its first ${this.#records} lines`,
         { extra: { limitRecords: this.#records } },
       );
     const { id, epoch, sequence } = this.#producer;

@@ -86,10 +86,14 @@ async function postLogs(
   const { headers } = request;
   const cluster = identityOf(request.raw.headers)?.cluster;
   const { nodes } = readQuery(request.query, cluster === undefined || isLoki ? [] : ['nodes']);
-  if (nodes !== undefined && nodes !== 'true') throw new LoggerError('invalid-request', 'nodes must be true');
+  if (nodes !== undefined && nodes !== 'true')
+    throw new LoggerError('invalid-request', 'the parameter "nodes" must be true, or omitted');
   const type = contentType(headers, [PROTOBUF, JSON_TYPE], PROTOBUF);
   if (stampAfter(stampOf(headers), headers) !== null)
-    throw new LoggerError('invalid-producer', 'OTLP has no producers: omit the header fields');
+    throw new LoggerError(
+      'invalid-producer',
+      'OTLP requests do not support the Producer-* headers: omit them',
+    );
   const otlp = await loadOtlp();
   const encoding = type === JSON_TYPE ? otlp.JSON_ENCODING : otlp.PROTOBUF_ENCODING;
   const topic = isLoki ? tenantOf(request) : headers['dlog-topic']?.toString();
@@ -129,7 +133,7 @@ function requireRemoteTopic(cluster: string, topic: string | undefined): void {
   if (topic !== expected)
     throw new LoggerError(
       'forbidden',
-      `the token of the remote cluster ${cluster} needs Dlog-Topic: ${expected}`,
+      `the token of the remote cluster ${cluster} requires the header Dlog-Topic: ${expected}`,
     );
 }
 
@@ -179,7 +183,7 @@ const LINES: Operation = {
   operationId: 'appendLines',
   summary: 'Append lines',
   description:
-    'Each line, or each element of a JSON array, becomes one record, byte for byte. Blank lines are skipped, and one above the size limit is cut. Any logger takes this request, with any content type.',
+    'Each line, or each element of a JSON array, becomes one record, byte for byte. Blank lines are skipped, and one above the size limit is cut. Any logger accepts this request, with any content type.',
   tags: ['log'],
   rule: { roles: ['produce'], topics: inPath },
   parameters: [
@@ -207,7 +211,7 @@ const OTLP: Operation = {
   operationId: 'exportLogs',
   summary: 'Append OpenTelemetry logs (OTLP/HTTP)',
   description:
-    'Each log record becomes one record: JSON, or its line if the topic has `otlp.format=line`. Any logger takes this request.',
+    'Each log record becomes one record: JSON, or its line if the topic has `otlp.format=line`. Any logger accepts this request.',
   tags: ['log'],
   rule: { roles: ['produce'], topics: inTopicHeader, takesRemote: true },
   parameters: [
@@ -218,11 +222,16 @@ const OTLP: Operation = {
       { type: 'string' },
     ),
     parameter('header', 'Dlog-Partition', 'The partition; 0 by default', whole(0, PARTITION_MAX)),
-    parameter('header', 'Dlog-Node', 'The node whose lines these are, for the warning', { type: 'string' }),
+    parameter(
+      'header',
+      'Dlog-Node',
+      'The node that the lines come from. Used in the warning about a silent collector',
+      { type: 'string' },
+    ),
     parameter('header', 'Dlog-Sender', 'A unique name of the sender. A body that it repeats is stored once', {
       type: 'string',
     }),
-    parameter('header', 'Dlog-Retry-Refusals', 'Answer 503 in place of 401, 403, 404, 408 and 500', {
+    parameter('header', 'Dlog-Retry-Refusals', 'Respond with 503 instead of 401, 403, 404, 408 and 500', {
       type: 'boolean',
     }),
     CODING_PARAMETER,
@@ -251,7 +260,7 @@ const OTLP: Operation = {
 const LOKI_OTLP: Operation = {
   ...OTLP,
   operationId: 'lokiExportLogs',
-  summary: "Append OpenTelemetry logs (Loki's API)",
+  summary: 'Append OpenTelemetry logs (Loki API)',
   rule: PUSHING,
   parameters: [TENANT_PARAMETER, ...(OTLP.parameters ?? []).slice(1, -1)],
   responses: { ...OTLP.responses, '204': { description: 'Committed' } },

@@ -4,7 +4,7 @@ import { binaryKindOf, decoderFor, type Utf16, utf16Of, withoutMark } from '../.
 import type { Steps } from '../../lib/turns.ts';
 
 const STEP_BYTES = 64 * 1024;
-const SEND_TEXT = 'send its text, or name gzip or zstd in the header field Content-Encoding';
+const SEND_TEXT = 'send plain text, or set the header Content-Encoding to gzip or zstd';
 
 const refuse = (problem: string): Error => new LoggerError('unsupported-media-type', `the body ${problem}`);
 

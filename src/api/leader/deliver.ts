@@ -57,7 +57,7 @@ async function attempt(delivery: Delivery, context: ApiContext): Promise<Answer>
   const code = answer.headers['dlog-error'];
   if (code === 'outcome-unknown') throw new LoggerError(code);
   if (LEADER_CHANGES.includes(code))
-    throw new LoggerError('no-leader', `${state.leader.id} does not lead any more`);
+    throw new LoggerError('no-leader', `${state.leader.id} is no longer the leader`);
   return answer;
 }
 

@@ -11,7 +11,7 @@ const TIMEOUT_MS = 10_000;
 export const FORWARD_PARAMETER = parameter(
   'query',
   'forward',
-  "A follower answers with the leader's answer, not with a redirect",
+  "A follower forwards the request and returns the leader's response, instead of a redirect",
   { type: 'boolean', default: false },
 );
 

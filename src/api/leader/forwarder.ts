@@ -132,7 +132,7 @@ async function answerOf(response: IncomingMessage): Promise<Answer> {
   let size = 0;
   for await (const chunk of response) {
     size += chunk.length;
-    if (size > ANSWER_MAX_BYTES) throw new Error(`its answer has more than ${ANSWER_MAX_BYTES} bytes`);
+    if (size > ANSWER_MAX_BYTES) throw new Error(`its response has more than ${ANSWER_MAX_BYTES} bytes`);
     chunks.push(chunk);
   }
   const headers = fieldsOf(response.headers, ANSWER_FIELDS);
@@ -141,7 +141,7 @@ async function answerOf(response: IncomingMessage): Promise<Answer> {
 
 function failureOf(cause: unknown, { id }: LeaderAddress, isSent: boolean): LoggerError {
   if (isSent)
-    return new LoggerError('outcome-unknown', `${id} did not answer: ${messageOf(cause)}`, { cause });
+    return new LoggerError('outcome-unknown', `${id} did not respond: ${messageOf(cause)}`, { cause });
   const hint = isCertificateError((cause as NodeJS.ErrnoException).code ?? '')
     ? '; see DLOG_API_TLS_CA_FILE'
     : '';

@@ -77,7 +77,11 @@ async function samples(call: Call, metric: Metric, steps: Steps, isInstant: bool
 
 export const query: Answerer = async (call) => {
   const metric = call.given.query();
-  if (metric.kind === 'log') throw new LoggerError('invalid-query', 'a query for lines needs query_range');
+  if (metric.kind === 'log')
+    throw new LoggerError(
+      'invalid-query',
+      'log queries are not supported as instant queries: use query_range',
+    );
   return await samples(
     call,
     metric,
@@ -144,7 +148,10 @@ export const series: Answerer = async (call) => {
   for (const log of (texts.length > 0 ? texts : ['{}']).map((text) => call.given.log(text))) {
     for (const { labels } of await streamsOf(call, log, null)) found.set(JSON.stringify(labels), labels);
     if (found.size > LOKI_MAX.streams)
-      throw new LoggerError('query-too-large', `more than ${LOKI_MAX.streams} streams match: select fewer`);
+      throw new LoggerError(
+        'query-too-large',
+        `more than ${LOKI_MAX.streams} streams match: use a narrower selector`,
+      );
   }
   return success(
     [...found.keys()].sort().map((key) => Object.fromEntries(found.get(key) ?? [])),

@@ -12,8 +12,8 @@ const COMMON = { tags: ['log'], rule: QUERYING } as const;
 export const PUSH: Operation = {
   ...COMMON,
   operationId: 'lokiPush',
-  summary: "Append entries (Loki's API)",
-  description: 'Each entry becomes one record, with its labels in headers. Any logger takes this request.',
+  summary: 'Append entries (Loki API)',
+  description: 'Each entry becomes one record, with its labels in headers. Any logger accepts this request.',
   rule: PUSHING,
   parameters: [TENANT_PARAMETER, CODING_PARAMETER],
   requestBody: {
@@ -22,7 +22,9 @@ export const PUSH: Operation = {
         schema: { type: 'object' },
         example: { streams: [{ stream: { app: 'web' }, values: [['1767225600000000000', 'one']] }] },
       },
-      'application/x-protobuf': { schema: { description: 'A push request in Snappy', format: 'binary' } },
+      'application/x-protobuf': {
+        schema: { description: 'A push request, compressed with Snappy', format: 'binary' },
+      },
     },
   },
   responses: { '204': { description: 'Committed' } },
@@ -32,7 +34,7 @@ export const PUSH: Operation = {
 export const TAIL: Operation = {
   ...COMMON,
   operationId: 'lokiTail',
-  summary: "Follow a query over a WebSocket (Loki's API)",
+  summary: 'Follow a query over a WebSocket (Loki API)',
   isHidden: true,
   responses: {},
 };
@@ -85,7 +87,7 @@ export const READS = TABLE.flatMap(([path, summary, names, answer, form]) =>
     const operation: Operation = {
       ...COMMON,
       operationId: `loki${id}${method === 'POST' ? 'ByForm' : ''}`,
-      summary: `${summary} (Loki's API)`,
+      summary: `${summary} (Loki API)`,
       parameters: [
         TENANT_PARAMETER,
         ...(path.includes(':name') ? [parameter('path', 'name', 'The label or field', TEXT)] : []),

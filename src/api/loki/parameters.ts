@@ -44,7 +44,8 @@ export const nowNs = (): bigint => BigInt(Date.now()) * NANOS_PER_MS;
 /** The topic of a push; undefined for the default one. */
 export function tenantOf({ headers }: FastifyRequest): string | undefined {
   const tenant = headers[TENANT]?.toString();
-  if (tenant?.includes('|')) throw invalid('X-Scope-OrgID of a push must name one topic');
+  if (tenant?.includes('|'))
+    throw invalid('the header X-Scope-OrgID of a push request must name exactly one topic');
   return tenant;
 }
 
@@ -141,7 +142,7 @@ export class Parameters {
     const endNs = this.time('end') ?? now;
     const before = (endNs < now ? endNs : now) - BigInt(this.durationMs('since') ?? defaultMs) * NANOS_PER_MS;
     const startNs = this.time('start') ?? (before > 0n ? before : 0n);
-    if (endNs < startNs) throw invalid('end is before start');
+    if (endNs < startNs) throw invalid('the parameter "end" is before "start"');
     return { startNs, endNs };
   }
 
@@ -157,7 +158,7 @@ export class Parameters {
 
   query(): ReturnType<typeof parseLogql> {
     const text = this.text('query');
-    if (text === undefined) throw invalid('query is missing');
+    if (text === undefined) throw invalid('the parameter "query" is required');
     return parseLogql(text);
   }
 
@@ -167,7 +168,7 @@ export class Parameters {
     if (query.kind === 'log') return query;
     throw new LoggerError(
       'invalid-query',
-      'this call takes a selector such as {service_name="web"}, not a metric query',
+      'this endpoint requires a selector such as {service_name="web"}, not a metric query',
     );
   }
 }

@@ -38,7 +38,7 @@ class JsonPush {
       else for (const _ of this.#items(TOKEN.array, TOKEN.arrayEnd)) yield* this.#stream();
     }
     this.#json.expect(TOKEN.end);
-    if (!hasStreams) throw malformed('it has no member "streams"');
+    if (!hasStreams) throw malformed('it has no field "streams"');
   }
 
   /** Stops before each item, which the caller reads. Go writes an empty list as null. */
@@ -98,7 +98,7 @@ class JsonPush {
     let valuesAt: number | null = null;
     for (const name of this.#members()) {
       if (name === 'entries' || (name === 'values' && valuesAt !== null))
-        throw malformed('a stream must have its entries in one member "values"');
+        throw malformed('a stream must have its entries in one field "values"');
       if (name === 'values') valuesAt = json.position;
       if (name === 'stream') labels = yield* this.#pairs();
       else yield* json.passValue();

@@ -81,7 +81,9 @@ export function* readProtobufPush(body: Buffer, writer: PushWriter, bodyBytes: n
     request = body.length === 0 ? body : yield* unsnappy(body, bodyBytes);
   } catch (error) {
     if (error instanceof TooLargeError) throw tooLarge({ bytes: bodyBytes, code: 'body-too-large' });
-    throw malformed(`without the content type application/json, it must be Snappy: ${messageOf(error)}`);
+    throw malformed(
+      `without the content type application/json, it must be compressed with Snappy: ${messageOf(error)}`,
+    );
   }
   for (const [id, stream] of fieldsOf(request)) {
     yield;

@@ -37,7 +37,9 @@ export const malformed = (problem: string): LoggerError =>
 export function addPair(pairs: Pairs, name: Buffer, value: Buffer): void {
   if (name.length > PUSH_MAX.nameBytes) throw malformed(`a name has more than ${PUSH_MAX.nameBytes} bytes`);
   if (pairs.push([name, value]) > PUSH_MAX.pairs)
-    throw malformed(`a stream has more than ${PUSH_MAX.pairs} labels, or an entry as much metadata`);
+    throw malformed(
+      `a stream has more than ${PUSH_MAX.pairs} labels, or an entry has more than ${PUSH_MAX.pairs} metadata fields`,
+    );
 }
 
 /** Sorted, so that a repeat is equal. An empty value is none. Of two with one name, the last counts. */

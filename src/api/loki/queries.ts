@@ -139,7 +139,7 @@ export class LokiQueries {
     const seconds = this.#context.bounds.lokiQueryMs / 1000;
     return new LoggerError(
       'query-timeout',
-      `the query did not finish in ${seconds} s: select fewer lines or a shorter time${covered}`,
+      `the query did not finish in ${seconds} s: select fewer lines or a shorter time range${covered}`,
     );
   }
 
@@ -187,7 +187,7 @@ export class LokiQueries {
       if (found === null) return this.#cut(hits, `the ${LONG_LIMIT}`);
       for (const hit of found) {
         chars += hit.members.length;
-        if (chars > maxChars && hits.length > 0) return this.#cut(hits, 'the size limit of an answer');
+        if (chars > maxChars && hits.length > 0) return this.#cut(hits, 'the response size limit');
         hits.push(hit);
       }
       if (

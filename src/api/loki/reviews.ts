@@ -22,6 +22,6 @@ export async function awaitReviews(
     await reviewAgain(request, need);
   }
   const undecided = undecidedOf(request);
-  const advice = 'A query that names its topic in X-Scope-OrgID needs only the review of that topic.';
+  const advice = 'A query that names its topic in X-Scope-OrgID needs an access check for that topic only.';
   return undecided && new LoggerError(undecided.code, `${undecided.message}. ${advice}`);
 }

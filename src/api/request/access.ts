@@ -179,7 +179,7 @@ export function revocationOf(request: IncomingMessage): LoggerError | null {
   const hasLostLines =
     need.roles[0] === 'read' && need.names.some((name) => now.sinceMsOf(name) > former.sinceMsOf(name));
   if (hasLostLines || (isDecidedByHandler && !now.includes(former)))
-    return new LoggerError('not-ready', 'the limits of the token have changed: repeat the call');
+    return new LoggerError('not-ready', 'the permissions of the token have changed: retry the request');
   caller.permissions = now;
   if (need.patterns.length === 0) return null;
   caller.undecided = identity.undecided?.(need) ?? null;
@@ -266,9 +266,9 @@ function authenticate(
       takesRemote,
     );
   const wanted = access.reviews
-    ? 'of Kubernetes: dlog sends one with --kube, and "dlog page --kube" opens the page with one'
+    ? 'from Kubernetes: dlog sends one with --kube, and "dlog page --kube" opens the web UI with one'
     : `with the role ${role}`;
-  return new LoggerError('unauthorized', `this call needs a token ${wanted}`, {
+  return new LoggerError('unauthorized', `this request needs a token ${wanted}`, {
     extra: { wwwAuthenticate: REALM },
   });
 }

@@ -3,7 +3,7 @@ import { PRODUCER_EPOCH_MAX, SEQUENCE_MAX } from '../../batch/index.ts';
 import { parameter, whole } from '../openapi.ts';
 
 export const PRODUCER_PARAMETERS = [
-  parameter('header', 'Producer-Id', 'Makes the append idempotent, together with the next two fields', {
+  parameter('header', 'Producer-Id', 'Makes the append idempotent, together with the next two headers', {
     type: 'string',
     pattern: '^[1-9][0-9]{0,18}$',
   }),

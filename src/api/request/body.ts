@@ -46,7 +46,7 @@ export const awaitsContinue = (request: IncomingMessage): boolean =>
  * request may arrive then. It must not be stored, because the client was told so.
  */
 const answeredAlready = (): LoggerError =>
-  new LoggerError('request-timeout', 'the request was complete only after its time limit');
+  new LoggerError('request-timeout', 'the request did not arrive completely within its time limit');
 
 /**
  * Receives and decodes the whole body. `limit` applies to it both as received and as decoded. `ticket` counts the larger of the two.
@@ -338,7 +338,7 @@ function decoderOf(
 
 /** Refuses a body where none is defined: its sender expects it to have an effect. */
 export function refuseBody(request: IncomingMessage): void {
-  if (hasBody(request)) throw new LoggerError('invalid-request', 'this call has no body');
+  if (hasBody(request)) throw new LoggerError('invalid-request', 'this request must not have a body');
 }
 
 export const hasBody = ({ headers }: IncomingMessage): boolean =>

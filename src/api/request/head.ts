@@ -24,10 +24,10 @@ export function headProblem(request: IncomingMessage, hosts: KnownHosts): Logger
       `transfer coding ${JSON.stringify(coding)} is not supported, only chunked`,
     );
   if (httpVersion === '1.1' && headers.host === undefined)
-    return new LoggerError('invalid-request', 'HTTP/1.1 without a Host header field');
+    return new LoggerError('invalid-request', 'an HTTP/1.1 request must have a Host header');
   const hasBody = headers['transfer-encoding'] !== undefined || Number(headers['content-length'] ?? 0) > 0;
   if (hasBody && (method === 'GET' || method === 'HEAD'))
-    return new LoggerError('invalid-request', `${method} requests have no body`);
+    return new LoggerError('invalid-request', `${method} requests must not have a body`);
   return browserProblem(request, hosts);
 }
 
@@ -68,7 +68,7 @@ function browserProblem(request: IncomingMessage, hosts: KnownHosts): LoggerErro
 export function crossSiteProblem({ headers }: IncomingMessage): LoggerError | null {
   const { host, origin, 'sec-fetch-site': site } = headers;
   if (site !== undefined ? OWN_SITE.includes(String(site)) : isSameOrigin(origin, host)) return null;
-  return new LoggerError('cross-site', 'pages of other sites may only read');
+  return new LoggerError('cross-site', 'web pages from other sites may only send read requests');
 }
 
 /**

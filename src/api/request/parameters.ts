@@ -144,7 +144,9 @@ export function stampOf(headers: IncomingHttpHeaders): ProducerStamp | null {
   if (given.length === 0) return null;
   const missing = PRODUCER_FIELDS.find((name) => headers[name] === undefined);
   if (missing !== undefined)
-    throw invalidProducer(`${given.join(' and ')} without ${missing}: expected all three`);
+    throw invalidProducer(
+      `the request has ${given.join(' and ')} but not ${missing}: send all three headers`,
+    );
   return {
     id: producerId(String(headers['producer-id'])),
     epoch: producerNumber('producer-epoch', headers, PRODUCER_EPOCH_MAX),
@@ -175,10 +177,15 @@ export function stampAfter(stamp: ProducerStamp | null, headers: IncomingHttpHea
     throw invalidProducer(
       `producer-after is ${JSON.stringify(text)}: expected <epoch>/<last sequence> or none`,
     );
-  if (stamp === null) throw invalidProducer('producer-after is given, and no producer');
+  if (stamp === null)
+    throw invalidProducer(
+      'the header producer-after requires the headers producer-id, producer-epoch and producer-seq',
+    );
   const after = parts && { epoch: Number(parts[1]), lastSequence: Number(parts[2]) };
   if (stamp.sequence !== 0 || (after !== null && after.epoch >= stamp.epoch))
-    throw invalidProducer('producer-after is for the first batch of a later epoch');
+    throw invalidProducer(
+      'the header producer-after is allowed only on the first batch of an epoch, and must name an earlier epoch',
+    );
   return { ...stamp, after };
 }
 
@@ -186,7 +193,7 @@ export function stampAfter(stamp: ProducerStamp | null, headers: IncomingHttpHea
 export function requireSequences(stamp: ProducerStamp | null, count: number): void {
   if (stamp !== null && stamp.sequence + count - 1 > SEQUENCE_MAX)
     throw invalidProducer(
-      `${count} records from sequence ${stamp.sequence} pass ${SEQUENCE_MAX}: begin a new epoch`,
+      `${count} records from sequence ${stamp.sequence} would exceed the highest sequence, ${SEQUENCE_MAX}: begin a new epoch`,
     );
 }
 

@@ -117,7 +117,10 @@ class Elements {
     const sizeBytes = (key?.length ?? 0) + (value?.length ?? 0) + headers.contentBytes;
     if (sizeBytes > recordBytes) throw recordTooLarge(place(), batch.count + 1, sizeBytes, this.#limits);
     if (!batch.accepts(createTimeMs))
-      throw malformed(place(), 'differs from the first record: all have a "createTime", or none has');
+      throw malformed(
+        place(),
+        'differs from the first record: either all records or none must have a "createTime"',
+      );
     batch.add(key, value, headers, createTimeMs);
     headers.clear();
   }
@@ -183,8 +186,8 @@ function notAnArray(text: Buffer, json: JsonReader): LoggerError {
   const [first = '', second = ''] = text.toString('utf8', 0, SAMPLE_BYTES).split('\n', 2);
   const problem =
     isJson(first) && isJson(second)
-      ? `the body is not JSON: its lines are, so send it as ${NDJSON}`
-      : `the body is not a JSON array: send that, or ${NDJSON}`;
+      ? `the body is not a single JSON value, but one per line: send it as ${NDJSON}`
+      : `the body is not a JSON array: send an array, or use the content type ${NDJSON}`;
   return new LoggerError('invalid-request', problem);
 }
 

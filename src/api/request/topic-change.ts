@@ -14,13 +14,13 @@ export function topicChangeOf(body: Buffer): TopicChange {
   if (body.length === 0) return { settings: {} };
   const { partitions, settings = {} } = fieldsOf(body, ['partitions', 'settings']);
   if (partitions !== undefined && typeof partitions !== 'number')
-    throw new LoggerError('invalid-request', 'partitions is not a number');
-  if (!isObject(settings)) throw new LoggerError('invalid-request', 'settings is not an object');
+    throw new LoggerError('invalid-request', 'the field "partitions" must be a number');
+  if (!isObject(settings)) throw new LoggerError('invalid-request', 'the field "settings" must be an object');
   const texts = Object.entries(settings).map(([name, value]) => {
     if (value === null || typeof value !== 'object') return [name, value === null ? null : String(value)];
     throw new LoggerError(
       'invalid-request',
-      `the setting ${JSON.stringify(name)} is neither a text nor a number`,
+      `the setting ${JSON.stringify(name)} must be a string or a number`,
     );
   });
   return { ...(partitions !== undefined && { partitions }), settings: Object.fromEntries(texts) };

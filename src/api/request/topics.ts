@@ -38,7 +38,7 @@ const PARTITION_INDEX_MAX = 2 ** 31 - 1;
 export const withPartitions = (
   path: string,
   operation: Operation,
-  unnamed = 'Required if the topic has several',
+  unnamed = 'Required if the topic has several partitions',
 ): ReturnType<typeof withTopics> =>
   withTopics(path, {
     ...operation,

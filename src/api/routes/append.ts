@@ -147,7 +147,10 @@ function checkHead(request: FastifyRequest, limits: ApiLimits): AppendType {
   // A body without a content type is octets, as RFC 9110 allows.
   const type = contentType(request.headers, APPEND_TYPES, 'application/octet-stream');
   if (stampOf(request.headers) !== null && type === BATCH_TYPE)
-    throw new LoggerError('invalid-producer', 'a record batch contains its producer: omit the header fields');
+    throw new LoggerError(
+      'invalid-producer',
+      'a record batch already contains its producer: omit the Producer-* headers',
+    );
   refuseDeclaredSize(request.raw, limitOf(type, limits));
   return type;
 }
@@ -198,13 +201,21 @@ async function batchOfBody(body: Buffer, limits: RecordLimits): Promise<OfferedB
     case 'malformed':
       throw new LoggerError('invalid-batch', `the body is not a valid record batch: ${offer.problem}`);
     case 'too-many':
-      throw new LoggerError('body-too-large', `the batch has ${offer.count} records`, {
-        extra: { limitRecords: limits.maxRecords },
-      });
+      throw new LoggerError(
+        'body-too-large',
+        `the batch has ${offer.count} records, but at most ${limits.maxRecords} are allowed`,
+        {
+          extra: { limitRecords: limits.maxRecords },
+        },
+      );
     case 'record-too-large':
-      throw new LoggerError('record-too-large', `record ${offer.record + 1} has ${offer.sizeBytes} bytes`, {
-        extra: { record: offer.record + 1, limitBytes: limits.recordBytes },
-      });
+      throw new LoggerError(
+        'record-too-large',
+        `record ${offer.record + 1} has ${offer.sizeBytes} bytes, but at most ${limits.recordBytes} are allowed`,
+        {
+          extra: { record: offer.record + 1, limitBytes: limits.recordBytes },
+        },
+      );
   }
 }
 
@@ -212,7 +223,7 @@ const APPEND: Operation = {
   operationId: 'append',
   summary: 'Append records',
   description:
-    'Answered once the records are committed. A repeated request with the same producer header fields is stored once, and answered with the same offset.',
+    'Responds once the records are committed. A repeated request with the same producer headers is stored once, and returns the same offset.',
   tags: ['log'],
   rule: { roles: ['produce'], topics: inPath },
   mayRedirect: true,

@@ -18,7 +18,10 @@ export function deleteRecordsRoutes(app: FastifyInstance, { service }: ApiContex
       const { below } = readQuery(request.query, ['below', 'partition']);
       refuseBody(request.raw);
       if (below === undefined)
-        throw new LoggerError('invalid-request', 'below is missing: expected an offset');
+        throw new LoggerError(
+          'invalid-request',
+          'the parameter "below" is required: the first offset to keep',
+        );
       const offset = wholeNumber('below', below, [0, Number.MAX_SAFE_INTEGER], 'invalid-offset');
       const partition = await partitionOf(request, service);
       if (!partition.settings.deletes)
@@ -41,7 +44,7 @@ const DELETE_RECORDS: Operation = {
       ...parameter(
         'query',
         'below',
-        'The first offset that stays; at most the commit',
+        'The first offset to keep; at most the commit offset',
         whole(0, Number.MAX_SAFE_INTEGER),
       ),
       required: true,

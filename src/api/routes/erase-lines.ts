@@ -97,7 +97,7 @@ const ERASE_LINES: Operation = {
 const PLAN_LINES: Operation = {
   ...ERASE_LINES,
   operationId: 'planLineErasure',
-  summary: 'Show what an erasure of single lines would delete besides them',
+  summary: 'Show what else an erasure of single lines would delete',
   description: 'It takes the same body as the erasure.',
   responses: { '200': json('Nothing was changed', LINE_ERASURE_PLAN) },
   errors: ERRORS,

@@ -38,11 +38,15 @@ export const FOLDERS = /^log-[\da-f-]{21}(,log-[\da-f-]{21}){0,99}$/;
 function targetOf(request: FastifyRequest): { topic: string; scope: ErasureScope } {
   const query = readQuery(request.query, ['topic', 'through', 'from', 'partition', 'deleted', 'lost']);
   const { topic = '', deleted = 'false', lost } = query;
-  if (!TOPIC_NAME.test(topic)) throw new LoggerError('invalid-request', 'topic is no name of a topic');
+  if (!TOPIC_NAME.test(topic))
+    throw new LoggerError('invalid-request', 'the parameter "topic" must be a valid topic name');
   if (deleted !== 'true' && deleted !== 'false')
-    throw new LoggerError('invalid-request', 'deleted is neither true nor false');
+    throw new LoggerError('invalid-request', 'the parameter "deleted" must be true or false');
   if (lost !== undefined && !FOLDERS.test(lost))
-    throw new LoggerError('invalid-request', 'lost is no list of folders such as log-20260131-5f2c09ab31de');
+    throw new LoggerError(
+      'invalid-request',
+      'the parameter "lost" must be a comma-separated list of folders such as log-20260131-5f2c09ab31de',
+    );
   const numberOf = (name: 'through' | 'from' | 'partition'): number | undefined => {
     const text = query[name];
     return text === undefined
@@ -59,20 +63,20 @@ const PARAMETERS = [
   parameter(
     'query',
     'through',
-    'An offset to erase. A plan assumes a trim through it; a request needs that trim',
+    'The last offset to erase. A plan assumes that the topic is trimmed through it; an erasure requires that trim',
     NUMBER,
   ),
   parameter(
     'query',
     'from',
-    'With through: tables also lose the expired records from this offset on',
+    'With `through`: tables also lose the expired records from this offset on',
     NUMBER,
   ),
-  parameter('query', 'partition', 'That of through, if the topic has several', NUMBER),
+  parameter('query', 'partition', 'The partition that `through` refers to, if the topic has several', NUMBER),
   parameter('query', 'deleted', 'Erases deleted topics with this name that the log does not remember', {
     type: 'boolean',
   }),
-  parameter('query', 'lost', 'Folders, with commas, of lost logs that this one was restored from', {
+  parameter('query', 'lost', 'Comma-separated folders of the lost logs that this log was restored from', {
     type: 'string',
   }),
 ];

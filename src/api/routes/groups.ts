@@ -70,7 +70,10 @@ export function groupRoutes(app: FastifyInstance, context: ApiContext): void {
     const { group, topic } = request.params;
     const offset = fieldOf(await commandOf(request, reply, context, ['partition']), 'offset');
     if (typeof offset !== 'number' || !Number.isSafeInteger(offset) || offset < 0)
-      throw new LoggerError('invalid-offset', 'the body is not an object with an offset from 0');
+      throw new LoggerError(
+        'invalid-offset',
+        'the body must be a JSON object whose "offset" is a whole number, 0 or higher',
+      );
     await requireGroup(request, request.params.group, topicsOf);
     const served = service.topics.find({ name: topic });
     const partition = served ? indexIn(served, partitionIn(request)) : partitionIn(request);
@@ -112,7 +115,7 @@ async function* groupsAsJson(
 
 const GET_GROUPS: Operation = {
   operationId: 'groups',
-  summary: 'The consumer groups and how far they are',
+  summary: 'List the consumer groups and their progress',
   tags: ['log'],
   rule: { roles: GROUP_ROLES, topics: eachTopic },
   mayRedirect: true,
@@ -157,7 +160,7 @@ const DELETE_GROUP: Operation = {
   rule: { roles: DELETING_ROLES, topics: () => named() },
   mayRedirect: true,
   parameters: [GROUP_PARAMETER],
-  responses: { '204': { description: 'It is deleted' } },
+  responses: { '204': { description: 'The group was deleted' } },
   errors: ['unknown-group', 'group-in-use', ...STORING],
 };
 
@@ -168,9 +171,9 @@ const PUT_OFFSET: Operation = {
   tags: ['log'],
   rule: { roles: GROUP_ROLES, topics: inPath },
   mayRedirect: true,
-  parameters: offsetParameters('Required if the topic has several'),
+  parameters: offsetParameters('Required if the topic has several partitions'),
   requestBody: { required: true, content: { [JSON_TYPE]: { schema: GROUP_OFFSET } } },
-  responses: { '204': { description: 'It is committed' } },
+  responses: { '204': { description: 'The offset was committed' } },
   errors: [
     'invalid-offset',
     'offset-out-of-range',
@@ -187,12 +190,12 @@ const PUT_OFFSET: Operation = {
 
 const DELETE_OFFSET: Operation = {
   operationId: 'deleteGroupOffset',
-  summary: 'Forget how far a group is in a topic',
-  description: `With its last offset, the group is deleted. ${WHO_DELETES}`,
+  summary: 'Delete the offsets of a group in a topic',
+  description: `Deleting its last offset also deletes the group. ${WHO_DELETES}`,
   tags: ['log'],
   rule: { roles: DELETING_ROLES, topics: inPath },
   mayRedirect: true,
   parameters: offsetParameters('Only in this partition; by default in all'),
-  responses: { '204': { description: 'It has no offset there' } },
+  responses: { '204': { description: 'The group no longer has an offset there' } },
   errors: ['unknown-group', 'group-in-use', ...STORING],
 };

@@ -59,7 +59,10 @@ export function operateRoutes(app: FastifyInstance, context: ApiContext): void {
   app.post('/api/v1/leader/give-up', { config: { operation: POST_GIVE_UP } }, async (request, reply) => {
     const { offsets = '' } = readQuery(request.query, ['offsets']);
     if (!OFFSET_RANGE.test(offsets))
-      throw new LoggerError('invalid-request', 'offsets must be a range such as 12-15 or 12-end');
+      throw new LoggerError(
+        'invalid-request',
+        'the parameter "offsets" must be a range such as 12-15 or 12-end',
+      );
     refuseDeclaredSize(request.raw, limitOf(context));
     refuseBody(request.raw);
     service.cluster.giveUp(offsets);
@@ -103,32 +106,34 @@ function targetOf(body: Buffer): string | null {
 /** `{"ids": ["logger-0", …]}`, or `{"ids": null}` to withdraw the order. */
 function idsOf(body: Buffer): readonly string[] | null {
   const ids = fieldOf(body, 'ids');
-  if (ids === undefined) throw new LoggerError('invalid-request', 'the body is not an object with ids');
+  if (ids === undefined)
+    throw new LoggerError('invalid-request', 'the body must be a JSON object with the field "ids"');
   if (ids === null) return null;
   if (!Array.isArray(ids) || ids.length === 0)
-    throw new LoggerError('invalid-request', 'ids must be null or a list of at least one id');
+    throw new LoggerError('invalid-request', 'the field "ids" must be null or a list of at least one id');
   for (const id of ids)
     if (!isLoggerId(id))
       throw new LoggerError('invalid-request', `${JSON.stringify(id)} is not the id of a logger`);
-  if (new Set(ids).size !== ids.length) throw new LoggerError('invalid-request', 'ids has a duplicate');
+  if (new Set(ids).size !== ids.length)
+    throw new LoggerError('invalid-request', 'the field "ids" contains a duplicate');
   return ids;
 }
 
 const POST_TRANSFER: Operation = {
   operationId: 'transfer',
-  summary: 'Hand leadership over',
+  summary: 'Transfer leadership',
   description: 'To the logger named in `to`, or to the most caught-up follower.',
   tags: ['cluster'],
   rule: OPERATE_CLUSTER,
   mayRedirect: true,
   requestBody: { required: false, content: { [JSON_TYPE]: { schema: TRANSFER } } },
-  responses: { '202': json('The handover has begun', TRANSFER_BEGUN) },
+  responses: { '202': json('The leadership transfer has begun', TRANSFER_BEGUN) },
   errors: ['transfer-impossible', 'body-too-large', 'unsupported-media-type', 'overloaded'],
 };
 
 const GET_MEMBERS: Operation = {
   operationId: 'members',
-  summary: 'The present and the wanted members',
+  summary: 'The current and the desired members',
   tags: ['cluster'],
   rule: { roles: ['read', 'operate'], topics: anyTopic },
   mayRedirect: true,
@@ -137,7 +142,7 @@ const GET_MEMBERS: Operation = {
 
 const PUT_MEMBERS: Operation = {
   operationId: 'setMembers',
-  summary: 'Set the wanted members',
+  summary: 'Set the desired members',
   description:
     'The leader then changes one member at a time. Refused on Kubernetes, where the StatefulSet decides.',
   tags: ['cluster'],
@@ -152,7 +157,7 @@ const POST_REBUILD: Operation = {
   operationId: 'rebuildRegister',
   summary: 'Allow this logger to rebuild a lost register',
   description:
-    'With the members that are connected to it. Records that only missing members have are lost. The answer may take 3 s, and 5 s more with a bucket.',
+    'The new register lists the members that are connected to this logger. Records that only missing members have are lost. The response may take 3 s, and 5 s more with a bucket.',
   tags: ['cluster'],
   rule: OPERATE_CLUSTER,
   parameters: [
@@ -176,15 +181,21 @@ const POST_REBUILD: Operation = {
 const POST_GIVE_UP: Operation = {
   operationId: 'giveUp',
   summary: 'Allow an election without the offsets in doubt',
-  description: 'For 3 s. Records at these offsets are lost, also if a missing member has them.',
+  description:
+    'The permission lasts 3 s. Records at these offsets are lost, also if a missing member has them.',
   tags: ['cluster'],
   rule: OPERATE_CLUSTER,
   parameters: [
     {
-      ...parameter('query', 'offsets', 'As the obstacle in the status names them', {
-        type: 'string',
-        pattern: OFFSET_RANGE.source,
-      }),
+      ...parameter(
+        'query',
+        'offsets',
+        'The offsets in doubt, exactly as `obstacle` in the status reports them',
+        {
+          type: 'string',
+          pattern: OFFSET_RANGE.source,
+        },
+      ),
       required: true,
     },
   ],

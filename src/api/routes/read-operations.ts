@@ -27,7 +27,7 @@ export const READ: Operation = {
     parameter(
       'query',
       'group',
-      'Begin where this consumer group continues, and at `offset` only if it has no offset yet. Answered by the leader',
+      'Begin where this consumer group continues, and at `offset` only if it has no offset yet. Served by the leader',
       { type: 'string', minLength: 1, maxLength: 249 },
     ),
     parameter('query', 'limit', 'Maximum number of rows', {
@@ -102,7 +102,7 @@ export const OFFSETS: Operation = {
     parameter(
       'query',
       'createTime',
-      "The same by the producers' times. A record without one counts with its `timestamp`",
+      'Like `timestamp`, but uses the time that the producer set. A record without one is compared by its `timestamp`',
       whole(0, Number.MAX_SAFE_INTEGER),
     ),
   ],

@@ -39,10 +39,16 @@ export function readRoutes(app: FastifyInstance, context: ApiContext): void {
     app.get(path, { config: { operation } }, async (request, reply) => {
       const { timestamp, createTime } = readQuery(request.query, ['timestamp', 'createTime', 'partition']);
       if (timestamp !== undefined && createTime !== undefined)
-        throw new LoggerError('invalid-request', 'expected timestamp or createTime, not both');
+        throw new LoggerError(
+          'invalid-request',
+          'the parameters "timestamp" and "createTime" cannot be combined',
+        );
       const time = timestamp ?? createTime;
       if (time === undefined)
-        throw new LoggerError('invalid-request', 'timestamp is missing: expected milliseconds since 1970');
+        throw new LoggerError(
+          'invalid-request',
+          'the parameter "timestamp" or "createTime" is required, in milliseconds since 1970',
+        );
       const timeMs = wholeNumber(createTime === undefined ? 'timestamp' : 'createTime', time, [
         0,
         Number.MAX_SAFE_INTEGER,
@@ -314,7 +320,10 @@ function readRequestOf(request: FastifyRequest, bounds: Bounds): ReadRequest {
     return { kind: 'rows', start, group, linearizable, limit, waitMs };
   }
   if (query.limit !== undefined || query.wait !== undefined)
-    throw new LoggerError('invalid-request', 'an event stream has neither limit nor wait');
+    throw new LoggerError(
+      'invalid-request',
+      'an event stream does not support the parameters "limit" and "wait"',
+    );
   const resumed = resumedAt(request.headers['last-event-id']);
   if (resumed !== null) return { kind: 'events', start: resumed, group, isResumed: true, linearizable };
   return { kind: 'events', start, group, linearizable };

@@ -2,7 +2,7 @@
 // messages for operators can name any topic. Roles, addresses and lag stay, because clients need them.
 import type { MemberStatus, Status } from '../../contract/index.ts';
 
-const HIDDEN = 'the details need the right to read all namespaces';
+const HIDDEN = 'the details require permission to read all namespaces';
 
 export const redactedMembers = (members: readonly MemberStatus[]): MemberStatus[] =>
   members.map((member) => ({ ...member, end: member.end && 0 }));

@@ -120,7 +120,8 @@ async function waitForLeader(
     const ended = await liveReaders.enter(reply.raw);
     await service.cluster.leaderAbove(epoch, within(waitMs, ended));
     throwIfRevoked(ended);
-  } else if (above !== undefined) throw new LoggerError('invalid-request', 'epoch-above needs wait');
+  } else if (above !== undefined)
+    throw new LoggerError('invalid-request', 'the parameter "epoch-above" requires "wait"');
 }
 
 /**
@@ -167,7 +168,7 @@ const READYZ: Operation = {
 const READY: Operation = {
   ...READYZ,
   operationId: 'ready',
-  summary: "Readiness, where Loki's senders ask for it",
+  summary: 'Readiness, at the path that Loki clients use',
 };
 
 const LEADERZ: Operation = {
@@ -207,10 +208,15 @@ const GET_STATUS: Operation = {
       'With `wait`: wait for a leader of a higher epoch',
       whole(0, Number.MAX_SAFE_INTEGER),
     ),
-    parameter('query', 'inspect', "Ask Kubernetes and Consul's servers now, and add `risks`. May take 5 s", {
-      type: 'boolean',
-      default: false,
-    }),
+    parameter(
+      'query',
+      'inspect',
+      'Ask Kubernetes and the Consul servers now, and add `risks`. May take 5 s',
+      {
+        type: 'boolean',
+        default: false,
+      },
+    ),
   ],
   responses: { '200': json('As this logger sees it', STATUS) },
   errors: ['too-many-requests'],
@@ -241,7 +247,7 @@ const GET_HISTORY: Operation = {
 const GET_PRODUCER: Operation = {
   operationId: 'producer',
   summary: 'Where a restarted producer continues',
-  description: 'Answered once its last record is committed and a majority has confirmed the leader.',
+  description: 'Responds once its last record is committed and a majority has confirmed the leader.',
   tags: ['log'],
   rule: { roles: ['read'], topics: inPath },
   mayRedirect: true,

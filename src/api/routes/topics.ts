@@ -94,10 +94,15 @@ const GET_TOPICS: Operation = {
   tags: ['log'],
   rule: { roles: ['read', 'produce'], topics: () => ({ ...eachTopic(), roles: SHOWING }) },
   parameters: [
-    parameter('query', 'usage', 'Adds how much each topic gets and keeps, as of a few seconds ago', {
-      type: 'boolean',
-      default: false,
-    }),
+    parameter(
+      'query',
+      'usage',
+      'Adds how much data each topic receives and stores, as of a few seconds ago',
+      {
+        type: 'boolean',
+        default: false,
+      },
+    ),
   ],
   responses: { '200': json('All topics', TOPICS) },
   errors: ['not-ready'],
@@ -134,7 +139,7 @@ const PUT_TOPIC: Operation = {
   mayRedirect: true,
   parameters: [TOPIC_NAME_PARAMETER],
   requestBody: { required: false, content: { [JSON_TYPE]: { schema: TOPIC_CHANGE } } },
-  responses: { '200': json('It existed', TOPIC), '201': json('It was created', TOPIC) },
+  responses: { '200': json('It existed', TOPIC), '201': json('The topic was created', TOPIC) },
   errors: CHANGE_ERRORS,
 };
 
@@ -160,7 +165,7 @@ const DELETE_TOPIC: Operation = {
   parameters: [TOPIC_NAME_PARAMETER],
   responses: {
     '204': {
-      description: 'It was deleted',
+      description: 'The topic was deleted',
       headers: {
         'Log-Topic-Declared': {
           description: 'Present if the configuration declares the topic, so that it comes back empty',

@@ -149,5 +149,8 @@ async function requireReached(topic: ServedTopic, offsets: readonly number[]): P
   for (const [index, offset] of offsets.entries()) await topic.partitions[index]?.requireReached(offset);
   topic.partition(0).requireCurrentCommit();
   if (offsets.length > topic.partitions.length)
-    throw new LoggerError('not-ready', 'this logger does not know all partitions of the cursor yet');
+    throw new LoggerError(
+      'not-ready',
+      'this logger does not know all partitions of the cursor yet; retry the request',
+    );
 }

@@ -37,12 +37,12 @@ const READING = {
 
 const FORMAT = [
   parameter('query', 'fields', 'Add the fields of each record to its row', FLAG),
-  parameter('query', 'highlight', 'Add to each row which of its texts the query matches', FLAG),
+  parameter('query', 'highlight', 'Add the positions of the matching text to each row', FLAG),
 ];
 const AGGREGATION_TIMEOUT = parameter(
   'query',
   'timeout',
-  'When to answer with the numbers of the newest records',
+  'After this time, respond with the aggregations of the newest records only',
   {
     ...WAIT,
     default: '30s',
@@ -51,7 +51,7 @@ const AGGREGATION_TIMEOUT = parameter(
 const AGGREGATION_CURSOR = parameter(
   'query',
   'cursor',
-  'Continue after a timeout: the `cursor` of the last answer to this request',
+  'Continue after a timeout: the `cursor` of the last response to this request',
   TEXT,
 );
 const COMMON = [
@@ -110,7 +110,10 @@ export const SEARCH = {
     ),
     parameter('query', 'lowest', 'As `highest`, for the lowest values', TEXT),
     parameter('query', 'cursor', 'Continue an earlier search, with its order, `since` and `until`', TEXT),
-    parameter('query', 'timeout', 'When to end with a cursor, such as 2s', { ...WAIT, default: '30s' }),
+    parameter('query', 'timeout', 'After this time, such as 2s, end the response with a cursor', {
+      ...WAIT,
+      default: '30s',
+    }),
     ...FORMAT,
     parameter('query', 'podStates', 'Also find the records of pod states, which searches hide', FLAG),
     parameter('query', 'progress', 'Report progress between the rows', FLAG),
@@ -196,7 +199,7 @@ export const STATS = {
     parameter(
       'query',
       'buckets',
-      'Also divide each group into at most so many buckets of time',
+      'Also divide each group into at most this many time buckets',
       whole(1, SEARCH_PARAMETERS.buckets.max),
     ),
     AGGREGATION_TIMEOUT,
@@ -222,7 +225,7 @@ export const FIELDS = {
     parameter(
       'query',
       'sample',
-      'Look at only so many of the newest matches',
+      'Look at only this many of the newest matches',
       whole(1, Number.MAX_SAFE_INTEGER),
     ),
     AGGREGATION_TIMEOUT,
@@ -279,7 +282,7 @@ export const TROUBLE = {
     parameter(
       'query',
       'maxAge',
-      'Accept the answer to an equal request that is up to this old, 30s at most',
+      'Accept a cached response to an identical request up to this age, 30s at most',
       { ...WAIT, default: '0' },
     ),
     AGGREGATION_TIMEOUT,
@@ -294,14 +297,14 @@ export const CONTEXT = {
   ...READING,
   rule: { ...READING.rule, topics: aroundOffset },
   parameters: [
-    { ...parameter('query', 'offset', 'That of the record', ANY_OFFSET), required: true },
+    { ...parameter('query', 'offset', 'The offset of the record', ANY_OFFSET), required: true },
     parameter(
       'query',
       'partition',
-      'That of the record. Required if the topic has several',
+      'The partition of the record. Required if the topic has several',
       whole(0, 2 ** 31 - 1),
     ),
-    parameter('query', 'topic', 'That of the record, unless the path names it', TEXT),
+    parameter('query', 'topic', 'The topic of the record, unless the path names it', TEXT),
     parameter('query', 'before', 'Lines before it', numberOf(SEARCH_PARAMETERS.context, 0)),
     parameter('query', 'after', 'Lines after it', numberOf(SEARCH_PARAMETERS.context, 0)),
     parameter(
@@ -310,7 +313,7 @@ export const CONTEXT = {
       'The fields that make a source, instead of the recognized ones. Empty for all lines',
       { ...LIST, maxItems: 5 },
     ),
-    parameter('query', 'timeout', 'When to answer with the lines that were found', {
+    parameter('query', 'timeout', 'After this time, respond with the lines found so far', {
       ...WAIT,
       default: '5s',
     }),

@@ -39,7 +39,8 @@ export async function claimOf(
 ): Promise<Claim | null> {
   const { timeout: _, ...parameters } = query as Readonly<Record<string, string>>;
   if (parameters.cursor === undefined) return null;
-  if (!CURSOR.test(parameters.cursor)) throw invalid('cursor must be that of the last answer of this route');
+  if (!CURSOR.test(parameters.cursor))
+    throw invalid('the parameter "cursor" must be the cursor from the last response of this endpoint');
   const topics = await mapInTurns(scope.topics, ({ topicId, name, partitions }) => {
     const states = partitions.map(stateOf).map((one) => [one.erasedBelow, one.keysErasedBy, one.reading]);
     return JSON.stringify([topicId, scope.sinceMsOf(name), states]);

@@ -88,7 +88,7 @@ function msOf(name: string, text: string, nowMs: number): number {
 function periodOf({ since, until }: Query<'since' | 'until'>, nowMs: number): Period {
   const sinceMs = since === undefined ? 0 : msOf('since', since, nowMs);
   const untilMs = until === undefined ? Number.POSITIVE_INFINITY : msOf('until', until, nowMs);
-  if (untilMs < sinceMs) throw invalid('until is before since');
+  if (untilMs < sinceMs) throw invalid('the parameter "until" is before "since"');
   return { sinceMs, untilMs };
 }
 
@@ -157,14 +157,18 @@ export function rowsRequestOf(request: FastifyRequest, scope: CursorScope, maxMs
   const order = query.order === undefined ? null : choiceOf('order', query.order, SEARCH_ORDERS);
   const sort = query.sort === undefined ? null : choiceOf('sort', query.sort, SEARCH_SORTS);
   if (isLive && ((query.limit ?? query.progress ?? query.timeout) !== undefined || order === 'newest'))
-    throw invalid('an event stream has no limit, progress or timeout, and its order is oldest');
+    throw invalid(
+      'an event stream does not support the parameters "limit", "progress" and "timeout", or order=newest',
+    );
   if (isLive && sort === 'time') throw invalid('an event stream is in stored order: omit sort');
   // A browser that reconnects repeats its URL, and adds the last id that it received.
   const text = (isLive && String(headers['last-event-id'] ?? '')) || query.cursor;
   const cursor: Cursor | null = text === undefined ? null : decodeCursor(scope, text);
   const isByTime = cursor === null ? sort === 'time' : cursor.byTime !== undefined;
   if (isLive && (cursor?.isBackward || isByTime))
-    throw invalid('an event stream needs the cursor in `follow`');
+    throw invalid(
+      'an event stream cannot continue at this cursor: use the one in the field "follow" of the search response',
+    );
   if (cursor !== null && order !== null && cursor.isBackward !== (order === 'newest'))
     throw invalid('the cursor is from a search in the other order');
   if (sort !== null && isByTime !== (sort === 'time'))
@@ -207,7 +211,8 @@ export function rankingRequestOf(request: FastifyRequest, maxMs: number): Parsed
 
 export function contextRequestOf(request: FastifyRequest, maxMs: number): ContextRequest {
   const query = parametersOf(request, CONTEXT);
-  if (query.offset === undefined) throw invalid('offset must be that of the record');
+  if (query.offset === undefined)
+    throw invalid('the parameter "offset" is required: the offset of the record');
   return {
     ...commonOf(query, maxMs),
     ...(query.timeout === undefined && { timeoutMs: Math.min(maxMs, CONTEXT_MS) }),
@@ -240,7 +245,7 @@ export function countsRequestOf(request: FastifyRequest, maxMs: number): ParsedS
     return { ...common, output: { kind: 'counts', ...timing } };
   const [field, other] = fieldsOf('by', query.by);
   if (field === undefined || other !== undefined)
-    throw invalid('by must be the name of one field, such as service');
+    throw invalid('the parameter "by" must be the name of one field, such as service');
   const limit = numberOf('limit', query.limit, SEARCH_PARAMETERS.series);
   requireFewPoints(limit, 'buckets', timing.buckets);
   return { ...common, output: { kind: 'counts', by: { field, limit }, ...timing } };
@@ -269,7 +274,7 @@ export function fieldsRequestOf(request: FastifyRequest, maxMs: number): ParsedS
 function comparedOf(compare: string, { sinceMs, untilMs }: Period): OutputOf<'changes'>['compared'] {
   const lengthMs = Math.min(untilMs, Date.now()) - sinceMs;
   if (sinceMs === 0 || lengthMs <= 0)
-    throw invalid('compare needs a period that has begun: give since, such as 15m');
+    throw invalid('the parameter "compare" requires a "since" in the past, such as 15m');
   const earlierMs = Math.round((compare === 'previous' ? lengthMs : parseDurationMs(compare)) ?? 0);
   if (earlierMs <= 0)
     throw invalid(`compare is ${JSON.stringify(compare)}: expected previous, or a duration such as 1h`);
@@ -314,7 +319,7 @@ export function troubleRequestOf(request: FastifyRequest, maxMs: number): Troubl
   const { timeoutMs } = common;
   const untilMs = Math.min(common.untilMs, Date.now() + 1);
   const sinceMs = query.since === undefined ? untilMs - TROUBLE_PARAMETERS.periodMs : common.sinceMs;
-  if (sinceMs > untilMs) throw invalid('since is in the future');
+  if (sinceMs > untilMs) throw invalid('the parameter "since" is in the future');
   const limit = numberOf('limit', query.limit, TROUBLE_PARAMETERS.limit);
   return {
     ...common,
@@ -353,11 +358,13 @@ export function statsRequestOf(request: FastifyRequest, maxMs: number): ParsedSe
   const [sort, percents] = [sortOf(query.sort), percentsOf(query.percentiles)];
   const distinct = query.distinct === undefined ? undefined : fieldOf('distinct', query.distinct);
   const { share } = query;
-  if (share?.trim() === '') throw invalid('share must be a query, such as status:>=500');
+  if (share?.trim() === '') throw invalid('the parameter "share" must be a query, such as status:>=500');
   const isCounted = sort === 'distinct' || sort === 'share';
   if (isCounted && query[sort] === undefined) throw invalid(`sort=${sort} needs the parameter ${sort}`);
   if (field === null && ((sort !== 'count' && !isCounted) || query.percentiles !== undefined))
-    throw invalid('percentiles, and a sort other than count, need the field to measure');
+    throw invalid(
+      'percentiles, and sorting by a statistic, require the parameter "field", the field to measure',
+    );
   const limit = numberOf('limit', query.limit, SEARCH_PARAMETERS.groups);
   const by = fieldsOf('by', query.by);
   const timing = query.buckets === undefined ? null : timingOf(query, common);

@@ -318,7 +318,10 @@ async function sendContext(request: FastifyRequest, reply: FastifyReply, context
   const scope = await scopeOf(request, context.service);
   const [topic, other] = scope.topics;
   if (topic === undefined || other !== undefined)
-    throw new LoggerError('invalid-request', 'topic must be the one topic of the record');
+    throw new LoggerError(
+      'invalid-request',
+      'the parameter "topic" must name exactly one topic, the topic of the record',
+    );
   const partition = indexIn(topic, wanted.partition);
   await (await partitionIn(topic, partition, context.service)).requireReached(wanted.output.offset + 1);
   const left = await context.searchReaders.enter(reply.raw);

@@ -39,7 +39,7 @@ function auditHints(scope: Scope, query: string, { topics }: LoggerService): Sea
   const hasAudit = topics.find({ name: AUDIT_TOPIC })?.settings.isAudit;
   if (!hasAudit || !ASKS_FOR_AUDIT.test(query)) return [];
   if (scope.topics.some(({ name }) => name === AUDIT_TOPIC)) return [];
-  const detail = `The loggers' audit is in the topic ${AUDIT_TOPIC}, which a search covers only by name, as with --topic ${AUDIT_TOPIC}.`;
+  const detail = `The audit log is in the topic ${AUDIT_TOPIC}, which is searched only if you name it, as with --topic ${AUDIT_TOPIC}.`;
   return [{ code: 'audit-topic', detail }];
 }
 

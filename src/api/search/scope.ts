@@ -101,7 +101,7 @@ export async function scopeOf(request: FastifyRequest, service: LoggerService): 
     consistency = 'committed',
   } = request.query as Readonly<Record<string, unknown>>;
   if (topic !== undefined && 'topic' in (request.params as object))
-    throw invalid('the path names a topic: use `topic` with /api/v1/search');
+    throw invalid('the path already names a topic: omit the parameter "topic", or use /api/v1/search');
   const target = targetOf(request, service);
   const patterns = topic === undefined ? null : checkedPatterns('topic', target);
   if (choiceOf('consistency', String(consistency), CONSISTENCY) === 'linearizable')
@@ -250,11 +250,13 @@ function diversionOf(name: string, request: FastifyRequest, { topics }: LoggerSe
   if (parent === undefined) return null;
   const topic = topics.find({ name });
   const isTaken = topic !== undefined && !takesRoutedLines(topic.settings, parent);
-  const reason = topic ? isTaken && `the topic ${name} is a user's` : topics.shortageIn(parent.name);
+  const reason = topic
+    ? isTaken && `the topic ${name} was created by a user`
+    : topics.shortageIn(parent.name);
   if (!reason || permissionsOf(request).onTopic(['read'], parent.name)) return null;
   // Only a right in a namespace has a time. Another caller reads the user's topic for its own records.
   if (isTaken && permissionsOf(request).sinceMsOf(name) === 0) return null;
-  const detail = `The lines for ${name} go to the topic ${parent.name}, which needs the right to all namespaces, because ${reason}.`;
+  const detail = `The lines for ${name} go to the topic ${parent.name}, which requires permission to read all namespaces, because ${reason}.`;
   return new LoggerError('too-many-topics', detail);
 }
 

@@ -82,7 +82,7 @@ async function withLinesOf(
       () => Number.POSITIVE_INFINITY,
     );
     if (newestMs < sinceMs) continue;
-    const place = `in the topic ${topic.name}, which needs the right to all namespaces`;
+    const place = `in the topic ${topic.name}, which requires permission to read all namespaces`;
     const detail = Number.isFinite(newestMs)
       ? `Lines of your namespaces are ${place}: they had no topic of their own when they arrived.`
       : `Lines of your namespaces may be ${place}, and could not be checked now.`;

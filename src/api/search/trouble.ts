@@ -104,7 +104,9 @@ function afterDeletions(row: TroubleRow, deletions: readonly Deletion[], sinceMs
 /** The collector may store some namespaces in topics that the patterns do not select. */
 const selectionOf = (scope: Scope): string =>
   'patterns' in scope && !scope.patterns.includes('*')
-    ? ` Only the topics ${scope.patterns.join(', ')} were searched.`
+    ? scope.patterns.length === 1 && !scope.patterns[0]?.endsWith('*')
+      ? ` Only the topic ${scope.patterns[0]} was searched.`
+      : ` Only the topics ${scope.patterns.join(', ')} were searched.`
     : '';
 
 /** For a search that lacks topics. The title of an incomplete search says already that there may be more. */

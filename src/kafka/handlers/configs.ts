@@ -106,11 +106,14 @@ function settingsOf(
   if (resourceType !== BROKER)
     return OTHER_TYPES.includes(resourceType)
       ? []
-      : outcome(KAFKA_ERRORS.INVALID_REQUEST, 'There is no such type of resource');
+      : outcome(KAFKA_ERRORS.INVALID_REQUEST, 'This resource type is not supported');
   // Without a name, the client asks for what was changed for all brokers while they ran.
   if (name === '') return [];
   if (name === String(context.nodeId)) return describeBroker(source, context);
-  return outcome(KAFKA_ERRORS.INVALID_REQUEST, `This is broker ${context.nodeId}`);
+  return outcome(
+    KAFKA_ERRORS.INVALID_REQUEST,
+    `This is broker ${context.nodeId}, which can describe only its own settings`,
+  );
 }
 
 const unauthorized = (resourceType: number): Outcome =>
@@ -160,7 +163,7 @@ function refusalOf(
   )
     return invalid('There is no such operation');
   const edits = configs.filter(({ configOperation }) => configOperation !== OPERATIONS.delete);
-  if (edits.some(({ value }) => value === null)) return invalid('A value is null');
+  if (edits.some(({ value }) => value === null)) return invalid('The value of a setting must not be null');
   try {
     checkSettings(Object.fromEntries(configs.map((config) => [config.name, config.value])));
     return null;

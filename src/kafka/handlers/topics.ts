@@ -99,13 +99,13 @@ function refusalOf(wish: Wish, context: KafkaContext): Outcome | null {
   if (!TOPIC_NAME.test(name))
     return outcome(
       KAFKA_ERRORS.INVALID_TOPIC_EXCEPTION,
-      'A name has 1 to 249 letters, digits, dots, dashes and underscores',
+      'A topic name must have 1 to 249 letters, digits, dots, dashes and underscores',
     );
   if (findTopic({ name }, context) !== null) return existing(name);
   const reserved = reservedNameProblem(name);
   if (reserved !== null) return outcome(KAFKA_ERRORS.INVALID_TOPIC_EXCEPTION, reserved);
   if (configs.some(({ value }) => value === null))
-    return outcome(KAFKA_ERRORS.INVALID_CONFIG, 'A value is null');
+    return outcome(KAFKA_ERRORS.INVALID_CONFIG, 'The value of a setting must not be null');
   if (assignments.length > 0) {
     if (numPartitions !== DEFAULT || replicationFactor !== DEFAULT)
       return outcome(
@@ -127,7 +127,7 @@ function refusalOf(wish: Wish, context: KafkaContext): Outcome | null {
       `The replication factor is ${replicationFactor}: expected -1, or 1 to ${maxFactor}`,
     );
   if (numPartitions !== DEFAULT && numPartitions < 1)
-    return outcome(KAFKA_ERRORS.INVALID_PARTITIONS, 'A topic has at least one partition');
+    return outcome(KAFKA_ERRORS.INVALID_PARTITIONS, 'A topic must have at least one partition');
   return null;
 }
 

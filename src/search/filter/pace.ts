@@ -57,7 +57,7 @@ export function allowanceOf(ms: number): () => boolean {
 const tooCostly = (): LoggerError =>
   new LoggerError(
     'query-too-costly',
-    'the query takes too long on one large record: simplify its expressions, or add a word or a time that excludes the record',
+    'the query takes too long on one large record: simplify its regular expressions, or add a word or a time that excludes the record',
   );
 
 function withinLongLimit(work: () => boolean): boolean {

@@ -205,7 +205,7 @@ function expressionTest(source: string, isWhole: boolean, position: number): Val
     Math.min(repeats * source.length, expandedChars(source)) > REPEATED_CHARS_MAX ||
     classCost > INSTRUCTIONS_MAX
   )
-    throw invalidQuery(position, 'the expression is too large');
+    throw invalidQuery(position, 'the regular expression is too large');
   const pattern = compiled(source, position);
   const test = (value: string): boolean => pattern.test(value, isWhole);
   // re2js names no literals of an expression that ignores case, so it is asked about the one that does not.

@@ -40,7 +40,8 @@ export async function* explainText(diagnosis: Diagnosis, period: Period): Steps<
   const query = quotedQueryOf(diagnosis.text);
   if (query === null || !isValid(query)) return;
   const missed: Syntax = { kind: 'not', operand: queryOf(diagnosis.text).syntax };
-  const detail = 'This was read as a query, but lines have it as text. Quotes find them.';
+  const detail =
+    'This was read as query syntax, but some lines contain it as text. Put it in quotes to find them.';
   if (
     (yield* diagnosis.probes.find({ kind: 'and', operands: [queryOf(query).syntax, missed] }, period)) ===
     'some'
@@ -75,7 +76,7 @@ export async function* explainValue(diagnosis: Diagnosis, term: FieldTerm, value
   const written = new RegExp(String.raw`${escaped(term.field)}\s*(?::=?|==?)\s*${escaped(value)}`);
   diagnosis.add({
     code: 'foreign-syntax',
-    detail: `${value} is searched as this very text. Write ${corrected}.`,
+    detail: `${value} is searched as literal text. Write ${corrected}.`,
     query: diagnosis.text.replace(written, () => corrected),
   });
 }

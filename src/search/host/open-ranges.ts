@@ -35,7 +35,7 @@ export class OpenRanges {
     const timer = setTimeout(() => {
       this.#waiting.delete(attempt);
       const detail =
-        'other searches of thousands of topics are running: name fewer topics, or a shorter time';
+        'other searches of thousands of topics are running: choose fewer topics, or a shorter time range';
       reject(new LoggerError('too-many-requests', detail));
     }, WIDE_SEARCHES.waitMs).unref();
     this.#waiting.set(attempt, performance.now());

@@ -240,7 +240,7 @@ export class Searches {
 
   /** Throws search-failed. Work in the background must not start a thread again that was ended for its memory. */
   get #calls(): Calls<EngineCalls> {
-    if (this.#thread === null) throw new LoggerError('search-failed', 'the search thread does not run');
+    if (this.#thread === null) throw new LoggerError('search-failed', 'the search thread is not running');
     return this.#thread.calls;
   }
 

@@ -131,7 +131,7 @@ function comparisonOf(tokens: Tokens): LabelFilter {
     const value = UNITS[kind](sign + text);
     if (value !== null) return { kind, name, operator: operator === '=' ? '==' : operator, value };
   }
-  throw refusal(position, `${text} is no number, duration or size`);
+  throw refusal(position, `${text} is not a number, duration or size`);
 }
 
 const PATH_STEP = /(?:^|\.)([^.[\]"\s]+)|\[(\d{1,9})\]|\["((?:[^"\\]|\\.)*)"\]/gy;

@@ -164,7 +164,8 @@ function rangeOf(tokens: Tokens, name: RangeQuery['name'], position: number): Ra
   if (unwrapAt >= 0 && range.log.stages.slice(unwrapAt + 1).some(({ kind }) => kind !== 'filter'))
     throw refusal(position, 'only label filters may follow unwrap');
   if (grouping !== null && !groups)
-    throw refusal(position, `${name} takes no grouping: put sum by (…) around it`);
-  if (range.parameter < 0 || range.parameter > 1) throw refusal(position, 'a quantile is from 0 to 1');
+    throw refusal(position, `${name} does not support grouping: put sum by (…) around it`);
+  if (range.parameter < 0 || range.parameter > 1)
+    throw refusal(position, 'a quantile must be between 0 and 1');
   return { kind: 'range', name, grouping, ...range };
 }

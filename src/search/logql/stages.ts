@@ -90,7 +90,8 @@ export class Compiler {
       position,
     });
     this.#instructions += cost;
-    if (this.#instructions > INSTRUCTIONS_MAX) throw refusal(position, 'the expressions are too large');
+    if (this.#instructions > INSTRUCTIONS_MAX)
+      throw refusal(position, 'the regular expressions are too large');
     this.#spend(cost);
     return test;
   }

@@ -64,7 +64,7 @@ function tokenAt(text: string, position: number): { token: Token; end: number } 
     return { token, end: position + found.length };
   }
   const character = text[position] as string;
-  if ('"`'.includes(character)) throw refusal(position, 'the string has no end');
+  if ('"`'.includes(character)) throw refusal(position, 'the string is not closed');
   throw refusal(position, `unexpected ${JSON.stringify(character)}`);
 }
 
@@ -75,13 +75,13 @@ export class Tokens {
 
   constructor(text: string) {
     if (text.length > LOGQL_MAX.chars)
-      throw refusal(LOGQL_MAX.chars, `a query has at most ${LOGQL_MAX.chars} characters`);
+      throw refusal(LOGQL_MAX.chars, `a query may have at most ${LOGQL_MAX.chars} characters`);
     for (let at = 0; ; ) {
       SPACE.lastIndex = at;
       SPACE.test(text);
       if (SPACE.lastIndex === text.length) break;
       if (this.#tokens.length === LOGQL_MAX.tokens)
-        throw refusal(at, `a query has at most ${LOGQL_MAX.tokens} words, strings and signs`);
+        throw refusal(at, `a query may have at most ${LOGQL_MAX.tokens} words, strings and operators`);
       const { token, end } = tokenAt(text, SPACE.lastIndex);
       this.#tokens.push(token);
       at = end;
@@ -133,7 +133,7 @@ export class Tokens {
   nested<Result>(read: () => Result): Result {
     this.#depth += 1;
     if (this.#depth > LOGQL_MAX.depth)
-      throw refusal(this.peek().position, `a query nests at most ${LOGQL_MAX.depth} deep`);
+      throw refusal(this.peek().position, `a query may be nested at most ${LOGQL_MAX.depth} levels deep`);
     const result = read();
     this.#depth -= 1;
     return result;

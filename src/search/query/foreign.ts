@@ -73,7 +73,7 @@ const LANGUAGES: readonly Language[] = [
   {
     shows:
       /^(?:\w+\b\s*(?:(?:by|without)\s*\([^()]*\)\s*)?\(\s*(?:[\d.]+\s*,\s*)?)*\{\s*\w+\s*(?:=~?|![=~])\s*["`]|^\|[=~]\s*["`]/,
-    detail: "This looks like LogQL, which only Loki's API takes. Here a label is written name:value.",
+    detail: 'This looks like LogQL, which only the Loki API accepts. Here a label is written name:value.',
     translate: fromLogql,
   },
   {
@@ -91,7 +91,7 @@ const LANGUAGES: readonly Language[] = [
   },
   {
     shows: /(?:^|\s)(?:_time:[\d[]|(?:earliest|latest)=(?:-\d|now|@))/,
-    detail: 'A query does not set the period: since and until do.',
+    detail: 'A query cannot set the time range. Use since and until.',
     translate: (text) =>
       text.replace(/(?:^|\s+)(?:AND\s+)?(?:_time:\w+|(?:earliest|latest)=\S+)/g, '').trim(),
   },
@@ -102,7 +102,7 @@ const LANGUAGES: readonly Language[] = [
   },
   {
     shows: /(?:^|[\s(])[\w.]+\s*(?:[=!:]~)\s*["'`]/,
-    detail: 'An expression is written name:/expression/.',
+    detail: 'A regular expression is written name:/expression/.',
     translate: (text) =>
       text.replace(
         /([\w.]+)\s*([=!:])~\s*(["'`])(.*?)\3/g,

@@ -253,7 +253,7 @@ function fieldOf({ image, startOffset }: IToken): string | null {
   if (partsOf(name).includes('*'))
     throw invalidQuery(
       startOffset,
-      'the name of a field has no wildcards: without a name, all fields are searched',
+      'a field name cannot contain wildcards: omit the name to search all fields',
     );
   return unescaped(name);
 }
@@ -264,7 +264,7 @@ const boundOf = (value: IToken, isIncluded: boolean): Bound | null =>
 function rangeOf(field: string | null, first: IToken, low: Bound | null, high: Bound | null): Term {
   if (field === null) throw invalidQuery(first.startOffset, 'a range needs a field');
   if ([low, high].some((bound) => /^now(?:$|[-+/]\d*[a-zA-Z])/.test(bound?.value ?? '')))
-    throw invalidQuery(first.startOffset, 'a range does not know now: use since and until for the time');
+    throw invalidQuery(first.startOffset, 'a range does not support "now": use since and until for the time');
   return { kind: 'range', field, position: first.startOffset, low, high };
 }
 

@@ -293,7 +293,8 @@ export class Engine implements EngineCalls {
 
   #search(id: number): Search {
     const search = this.#searches.get(id);
-    if (search === undefined) throw new LoggerError('search-failed', 'the search is not open');
+    if (search === undefined)
+      throw new LoggerError('search-failed', 'the search was stopped before it finished; run it again');
     return search;
   }
 
@@ -302,7 +303,7 @@ export class Engine implements EngineCalls {
     if (isInTheWay && job.isLong && !isLate)
       throw new LoggerError(
         'too-many-requests',
-        'this long search of thousands of topics has given way to another: name fewer topics, or a shorter time',
+        'this long search of thousands of topics was stopped to make room for another: choose fewer topics, or a shorter time range',
       );
     const work = (): ReturnType<Collector['next']> => {
       const endMs = performance.now() + this.#sliceMs;

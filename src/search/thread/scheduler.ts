@@ -128,7 +128,8 @@ export class Scheduler {
     if (!isLate) this.#admit(job);
     using _ = takesTurns(job) ? await this.#turnFor(job) : null;
     while (this.#mustLend(job)) await this.#pause(job);
-    if (!this.#open.has(job)) throw new LoggerError('search-failed', 'the search is not open');
+    if (!this.#open.has(job))
+      throw new LoggerError('search-failed', 'the search was stopped before it finished; run it again');
     job.sliceStartMs = this.#clock.nowMs();
     this.#account();
     this.#running.add(job);

@@ -304,7 +304,7 @@ export class TroubleSearch implements Collector {
     const namespaces = new Set(named.flatMap(({ namespace }) => namespace ?? [])).size;
     const hours = Math.floor(timeline.ageMsOf(timeline.history.sinceMs) / HOUR_MS);
     const sentences = [
-      `Checked ${counted(named.length, 'workload')} in ${counted(namespaces, 'namespace')} for crashes, Kubernetes' warnings, 5xx, floods of errors and silence: ${counted(lines, 'line')} and ${counted(events, 'Event')} of ${grouped(hours)} hours.`,
+      `Checked ${counted(named.length, 'workload')} in ${counted(namespaces, 'namespace')} for crashes, Kubernetes warnings, 5xx, floods of errors and silence: ${counted(lines, 'line')} and ${counted(events, 'Event')} from ${grouped(hours)} hours.`,
     ];
     const { description } = this.#silences;
     if (description !== null) sentences.push(description);

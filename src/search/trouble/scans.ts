@@ -38,7 +38,10 @@ function requireSourceTerms(syntax: Syntax): void {
   if ('operands' in syntax) syntax.operands.forEach(requireSourceTerms);
   else if (syntax.kind === 'not') requireSourceTerms(syntax.operand);
   else if (syntax.kind !== 'check' && (!isSourceField(syntax.field ?? '') || syntax.field === 'stream'))
-    throw invalidQuery(syntax.position, 'here a query only selects workloads, as namespace:=shop does');
+    throw invalidQuery(
+      syntax.position,
+      'this query can only select workloads, with terms such as namespace:=shop',
+    );
 }
 
 /** The fields that all Events of a workload have. */
@@ -136,7 +139,7 @@ export class Scans {
     while (performance.now() < this.deadlineMs) {
       const slice = await collector.next(this.isOver, false).catch((error: unknown) => {
         const isOfBucket = error instanceof LoggerError && error.code === 'bucket-unavailable';
-        throw isOfBucket ? new CutShort('the bucket with older lines does not answer') : error;
+        throw isOfBucket ? new CutShort('the bucket with older lines does not respond') : error;
       });
       hits.push(...slice.hits);
       this.positions = slice.positions;

@@ -247,7 +247,7 @@ export class Silences {
         const senders = [
           count > 0 && `${grouped(count)} ${count === 1 ? 'node' : 'nodes'}`,
           own.some(({ of }) => of === 'nodes') && 'the nodes',
-          own.some(({ of }) => of === 'events') && 'the pod for Events',
+          own.some(({ of }) => of === 'events') && 'the Events collector',
         ];
         return `${senders.filter(Boolean).join(' and ')} of ${name}`;
       },

@@ -131,7 +131,7 @@ describe('shipping lines', () => {
       lines.map(({ n }) => n),
       [...lines.keys()],
     );
-    assert.match(errors, new RegExp(`lines in all: ${dropped} dropped`));
+    assert.match(errors, new RegExp(`total lines: ${dropped} dropped`));
   });
 
   it('neither absent loggers nor a wrong option end the application', async () => {
@@ -142,7 +142,7 @@ describe('shipping lines', () => {
     // Whether an attempt was under way at the end is a matter of chance.
     assert.match(
       (await away.ended).errors,
-      /^distributed-logger: lines in all: (1 dropped, 0|0 dropped, 1) not confirmed, 0 cut\n$/,
+      /^distributed-logger: total lines: (1 dropped, 0|0 dropped, 1) not confirmed, 0 cut\n$/,
     );
     const { code, errors } = await wrong.ended;
     assert.equal(code, 0);

@@ -94,7 +94,7 @@ test('an unusable port or directory is reported in one line with its setting, an
   assert.equal(unusable.code, 78);
   assert.match(
     unusable.stderr,
-    /^wrong configuration: DLOG_DATA_DIR: uid \d+ cannot use .*file: EEXIST.*\n$/,
+    /^invalid configuration: DLOG_DATA_DIR: uid \d+ cannot use .*file: EEXIST.*\n$/,
   );
   for (const setting of ['DLOG_PEER_PORT', 'DLOG_BEAT_PORT']) {
     const taken = await run([loggerMain], {
@@ -103,7 +103,7 @@ test('an unusable port or directory is reported in one line with its setting, an
       [setting]: String(port),
     });
     assert.equal(taken.code, 78, taken.stderr);
-    assert.match(taken.stderr, /^wrong configuration: DLOG_PEER_PORT or DLOG_BEAT_PORT: listen E.*\n$/);
+    assert.match(taken.stderr, /^invalid configuration: DLOG_PEER_PORT or DLOG_BEAT_PORT: listen E.*\n$/);
     assert.equal(taken.stderr.includes(`EADDRINUSE: address already in use 127.0.0.1:${port}`), true);
   }
 });

@@ -195,7 +195,7 @@ test('each problem is reported with its exit code', async (t) => {
 
   const file = new StackProcess(t, ['--data', fileURLToPath(import.meta.url)]);
   assert.deepEqual(await file.exited, [78, null]);
-  assert.match(file.errors, /^wrong configuration: --data: uid \d+ cannot use .*\n$/);
+  assert.match(file.errors, /^invalid configuration: --data: uid \d+ cannot use .*\n$/);
 });
 
 test('a logger that ends during the start stops the stack, and its last output is reported', async (t) => {
@@ -203,7 +203,7 @@ test('a logger that ends during the start stops the stack, and its last output i
   assert.deepEqual(await stack.exited, [69, null]);
   assert.match(
     stack.errors,
-    /^logger-0 exited during startup, with code 78\. Its last output:\n {2}wrong configuration: /,
+    /^logger-0 exited during startup, with code 78\. Its last output:\n {2}invalid configuration: /,
   );
   const events = stack.events.map(({ event }) => event);
   assert.equal(events.at(-1), 'stopped');

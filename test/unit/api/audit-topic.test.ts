@@ -54,7 +54,11 @@ test('no route appends to it, trims, changes or deletes it', async (t) => {
     ['DELETE', topic],
   ]) {
     const { status, text } = await send(url + path, { method, body, headers });
-    assert.deepEqual([status, /only loggers write/.test(text)], [403, true], `${method} ${path}: ${text}`);
+    assert.deepEqual(
+      [status, /only loggers can write/.test(text)],
+      [403, true],
+      `${method} ${path}: ${text}`,
+    );
   }
   const partition = logger.service.topics.named('__audit').partition(0);
   assert.throws(() => partition.address({ bytes: batchOf(['forged']), count: 1 }), { code: 'forbidden' });

@@ -180,7 +180,7 @@ it('wrong parameters are named', async () => {
   for (const [path, detail] of [
     ['search?topic=', /topic is ""/],
     ['search?topic=a*b', /topic is "a\*b"/],
-    ['topics/secret/search?topic=secret', /the path names a topic/],
+    ['topics/secret/search?topic=secret', /the path already names a topic/],
     ['search?sort=name', /stored or time/],
     ['search/context', /offset/],
     ['search/context?offset=0&topic=shop-*', /one topic/],
@@ -190,7 +190,7 @@ it('wrong parameters are named', async () => {
     ['search/stats?by=a,b,c,d,e,f', /more than 5/],
     ['search/stats?field=a&percentiles=101', /percentiles/],
     ['search/stats?field=a&sort=median', /p95/],
-    ['search/stats?sort=max', /need the field/],
+    ['search/stats?sort=max', /require the parameter "field"/],
     ['search/fields?sample=0', /sample/],
   ])
     assert.match(assertProblem(await get(path), 'invalid-request').detail, detail);

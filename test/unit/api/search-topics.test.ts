@@ -250,7 +250,7 @@ test("a user's topic with a namespace's name gives the notice to that team, and 
     settings: { 'budget.bytes': '1000000000', 'managed.by': 'pattern' },
   });
   const hintsOf = async (token) => rowsOf(await get('topics/pods.audit/search', token)).at(-1).end.hints;
-  assert.match((await hintsOf('team'))[0].detail, /pods.audit is a user's/);
+  assert.match((await hintsOf('team'))[0].detail, /pods.audit was created by a user/);
   assert.equal(await hintsOf('auditor'), undefined);
 });
 

@@ -106,7 +106,8 @@ test('an answer names the topics to which it is limited', async (t) => {
   const checkedIn = async (topic: string) =>
     JSON.parse((await send(`${url}/api/v1/search/trouble?topic=${topic}`)).text).checked;
   assert.match(await checkedIn('pods*'), / Only the topics pods\* were searched\.$/);
-  assert.doesNotMatch(await checkedIn('*'), /Only the topics/);
+  assert.match(await checkedIn('pods'), / Only the topic pods was searched\.$/);
+  assert.doesNotMatch(await checkedIn('*'), /Only the topic/);
 });
 
 test('wrong parameters are refused, and extreme ones are answered', async (t) => {

@@ -146,7 +146,7 @@ describe('refusals', () => {
     const { cursor } = (await search({ limit: 1 })).end;
     for (const [path, query, detail] of [
       ['/search', { since: '2026-02-30' }, /no such date/],
-      ['/search', { since: '1m', until: '2m' }, /until is before since/],
+      ['/search', { since: '1m', until: '2m' }, /"until" is before "since"/],
       ['/search', { query: 'a' }, /unknown query parameter/],
       ['/search', { cursor: `${cursor}0` }, /cursor is damaged/],
       ['/search', { cursor, order: 'oldest' }, /other order/],

@@ -124,8 +124,13 @@ const withAttributes = (attributes: number): Buffer =>
   changed((batch) => batch.writeInt16BE(attributes, FIELD.attributes));
 
 const malformed: { what: string; bytes: Buffer; fault: Fault; problem: RegExp }[] = [
-  { what: 'nothing', bytes: Buffer.alloc(0), fault: 'corrupt', problem: /no batch/ },
-  { what: 'a header alone', bytes: batchOf().subarray(0, 61), fault: 'corrupt', problem: /no batch/ },
+  { what: 'nothing', bytes: Buffer.alloc(0), fault: 'corrupt', problem: /too few for a batch/ },
+  {
+    what: 'a header alone',
+    bytes: batchOf().subarray(0, 61),
+    fault: 'corrupt',
+    problem: /too few for a batch/,
+  },
   { what: 'a batch cut off', bytes: batchOf().subarray(0, -1), fault: 'corrupt', problem: /its length says/ },
   {
     what: 'two batches',

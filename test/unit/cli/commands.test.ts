@@ -477,7 +477,7 @@ test('an unfinished change of members says what is missing; a forbidden one is r
   );
   const managed = await failing(api, ['members', 'remove', 'logger-1', '--yes']);
   assert.deepEqual([managed.code, managed.exitCode, managed.outcome], ['members-managed', 1, 'none']);
-  assert.equal(managed.message, 'The replicas of the StatefulSet are the members');
+  assert.equal(managed.message, 'The members are managed by the StatefulSet');
   assert.match(managed.hint, /kubectl scale statefulset/);
 });
 

@@ -226,7 +226,7 @@ describe('the dial option', () => {
     // On a busy machine, the third attempt may be too late as well.
     assert.deepEqual(details.slice(0, 2), [
       'connect-failed: no connection to logger.inside:81: no way',
-      'connect-failed: no connection to logger.inside:81: none within 50 ms',
+      'connect-failed: no connection to logger.inside:81: timed out after 50 ms',
     ]);
     await until('the late one is closed', () => late?.destroyed === true);
   });

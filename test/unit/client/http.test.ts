@@ -36,7 +36,7 @@ test('a connection that does not open in time fails with ConnectError, so nothin
       { timeoutMs: 60_000, signal: never },
       async () => 0,
     ),
-    (error: unknown) => error instanceof ConnectError && /none within 30 ms/.test(error.message),
+    (error: unknown) => error instanceof ConnectError && /timed out after 30 ms/.test(error.message),
   );
   assert.ok(performance.now() - started < 30_000);
 });
@@ -173,7 +173,7 @@ test('a truncated response is not continued with the response to the resent requ
   // That closes the connection, and undici resends the first request on another.
   other.abort(new Error('enough'));
   await assert.rejects(second, /enough/);
-  await assert.rejects(first, /broke in the middle of an answer/);
+  await assert.rejects(first, /broke in the middle of a response/);
   assert.equal(text, half);
 });
 

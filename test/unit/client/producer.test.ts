@@ -292,7 +292,7 @@ test('invalid records are rejected before anything is sent', async (t) => {
 });
 
 test('invalid options are rejected at once', () => {
-  assert.throws(() => new LogClient({}), /neither target nor consul/);
+  assert.throws(() => new LogClient({}), /"target" or "consul" is required/);
   assert.throws(() => new LogClient({ target: 'logger-0:8080' }), /base URL/);
   assert.throws(() => new LogClient({ target: 'http://a', requestTimeoutMs: 0 }), /requestTimeoutMs/);
   assert.throws(() => new LogClient({ consul: { urls: [] } }), /consul\.urls/);

@@ -34,7 +34,7 @@ test("max.message.bytes replaces the logger's limits, up to one that the refusal
   assert.equal((await send(ofSize(299_000))).error, 'NONE');
   const { error, message } = await send(ofSize(300_000));
   assert.equal(error, 'MESSAGE_TOO_LARGE');
-  assert.match(message, /no topic takes more than 300000/);
+  assert.match(message, /no topic accepts more than 300000/);
   assert.match(lines.join(), /kafka-request-refused.*MESSAGE_TOO_LARGE.*more than 300000/);
 });
 

@@ -184,7 +184,7 @@ describe('a wrong query is refused with its position', () => {
     ['a level:eror', 8, /unknown level "eror"/],
     ['a /(/', 2, /missing closing/],
     ['/(a)\\1/', 0, /invalid escape/],
-    ['a req.*:cart', 2, /no wildcards/],
+    ['a req.*:cart', 2, /cannot contain wildcards/],
     ['time:[now-1h TO now]', 5, /since and until/],
     ['@timestamp > now-15m', 11, /since and until/],
     ['roam~2', 4, /fuzzy/],

@@ -196,7 +196,7 @@ it('a long search of all partitions gives way to one that has waited, and may st
   aheadMs += WIDE_SEARCHES.waitMs / 2;
   await assert.rejects(async () => {
     for (const endMs = now() + 120_000; now() < endMs; ) await long.next();
-  }, /has given way/);
+  }, /was stopped to make room/);
   await long.next(true);
   assert.equal((await long.aggregation()).matches, 0);
   long[Symbol.dispose]();

@@ -149,7 +149,7 @@ test('a silent pod for Events keeps crashes and their urgency, but not the failu
   for (const ago of range(CUT - 120, 0, 1700)) {
     const { rows, checked } = await listAt(ago);
     assert.deepEqual(rows, ['mail crash critical', 'slow kubernetes none']);
-    assert.match(checked, /from the pod for Events of the local cluster/);
+    assert.match(checked, /from the Events collector of the local cluster/);
   }
 });
 

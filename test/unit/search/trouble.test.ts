@@ -338,7 +338,7 @@ describe('the list', () => {
     assert.deepEqual([found.readBytes, found.events.map(({ kind }) => kind)], [0, ['rollout']]);
     assert.match(
       found.checked,
-      /^Checked 1 workload in 1 namespace .*: 1,812 lines and 3 Events of 24 hours\.$/,
+      /^Checked 1 workload in 1 namespace .*: 1,812 lines and 3 Events from 24 hours\.$/,
     );
   });
 

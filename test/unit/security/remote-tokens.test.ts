@@ -27,7 +27,7 @@ test('a bad file is reported, and leaves the other tokens valid', async (t) => {
   for (const [files, problem] of [
     [{ dev: '' }, /dev contains no token/],
     [{ dev: null }, /EISDIR/],
-    [{ dev: `${dev}\nshort` }, /dev, line 2: a token has/],
+    [{ dev: `${dev}\nshort` }, /dev, line 2: a token must have/],
     [{ dev: `${dev} topics=pods` }, /nothing may follow/],
     [{ 'prod.shop': dev }, /the name of a cluster/],
     [{ dev: [dev, ...many].join('\n') }, /dev, there are more than 256 tokens/],

@@ -64,7 +64,7 @@ test('a change of only the limits is noticed', async (t) => {
 
 const wrong: [string, Readonly<Record<string, string>>, RegExp][] = [
   ['an unknown role', { admin: A }, /admin: the name does not begin with a role/],
-  ['a short token', { read: `${A}\nshort` }, /read, line 2: a token has 16 to 1024 letters/],
+  ['a short token', { read: `${A}\nshort` }, /read, line 2: a token must have 16 to 1024 letters/],
   ['a token with a space', { read: `${A} ${B}` }, /read, line 1: only topics=… and groups=… may follow/],
   ['a misspelt limit', { read: `${A} topic=a` }, /line 1: only topics=/],
   ['an empty limit', { read: `${A} topics=` }, /topics= takes 1 to 100 names/],
@@ -79,7 +79,7 @@ const wrong: [string, Readonly<Record<string, string>>, RegExp][] = [
   ],
   ['UTF-16', { read: Buffer.from(`\ufeff${A}`, 'utf16le') }, /as UTF-16 does: save it as UTF-8/],
   ['a file without a token', { read: A, operate: '\n' }, /operate contains no token/],
-  ['no file at all', {}, /contains no files of tokens/],
+  ['no file at all', {}, /contains no token files/],
   ['more than fits', { read: `${A}\n`.repeat(3000) }, /read is larger/],
 ];
 for (const [what, files, expected] of wrong)

@@ -54,7 +54,7 @@ test("a key's records go to the parent while a user's topic has its name, until 
   const [, routed] = await Promise.all([topics.create('pods.audit'), route('audit')]);
   assert.deepEqual([routed.name, (await route('audit')).name], ['pods', 'pods']);
   assert.equal(warnings.length, 1);
-  assert.match(warnings[0], /pods.audit is a user's.*managed.by=pattern/);
+  assert.match(warnings[0], /pods.audit was created by a user.*managed.by=pattern/);
   await topics.configure('pods.audit', { 'managed.by': 'pattern' });
   await keep();
   assert.deepEqual([(await route('audit')).name, given('pods.audit')], ['pods.audit', GENERATED]);

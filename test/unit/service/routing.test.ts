@@ -71,7 +71,7 @@ test('namespaces get topics up to the limit, and then a warning says why they do
     await topics.create(`filler-${left}`, { partitions: Math.min(500, left) });
   assert.equal(shortageCheck(topics).find(), null);
   assert.deepEqual([(await route('last')).name, (await route('late')).name], ['pods.last', 'pods']);
-  assert.match(shortageCheck(topics).find(), /cannot read their logs: there are 15900 of 16000 possible/);
+  assert.match(shortageCheck(topics).find(), /cannot read their logs: 15900 of 16000 possible/);
   await topics.delete('pods.a0');
   assert.deepEqual([topics.shortage, (await route('late')).name], [null, 'pods.late']);
 });

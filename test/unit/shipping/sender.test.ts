@@ -297,7 +297,7 @@ for (const [name, settingsOf, expected] of [
   [
     'a quoted token',
     (t) => ({ tokenFile: fileWith(t, `"${FIRST}"`) }),
-    /, line 1: a token has .*: check collector\.tokenSecret$/,
+    /, line 1: a token must have .*: check collector\.tokenSecret$/,
   ],
   [
     'an empty token file',

@@ -82,7 +82,7 @@ function fromJson(text: string): Value {
 }
 
 const placeOf = (value: Value): number =>
-  typeof value === 'bigint' ? Number(value) : fail(`${typeOf(value)} is no index`);
+  typeof value === 'bigint' ? Number(value) : fail(`${typeOf(value)} is not a valid index`);
 
 function itemOf(value: Value, key: Value): Value {
   if (isMap(value) && typeof key === 'string') return memberOf(value, key);
@@ -111,7 +111,7 @@ function timeOf(value: Value): Time {
     : new Time(value * 1_000_000_000n);
 }
 
-const duration = takes('s', (text) => UNITS.duration(text) ?? fail('the text is no duration'));
+const duration = takes('s', (text) => UNITS.duration(text) ?? fail('the text is not a duration'));
 const lower = takes('s', (text) => text.toLowerCase());
 const trim = takes('s', (text) => text.trim());
 
@@ -202,7 +202,7 @@ export const FUNCTIONS: Readonly<Record<string, TemplateFunction>> = {
 
   int: takes('v', toInteger),
   float64: takes('v', toFloat),
-  bytes: takes('s', (text) => UNITS.bytes(text) ?? fail('the text is no size')),
+  bytes: takes('s', (text) => UNITS.bytes(text) ?? fail('the text is not a size')),
   duration,
   duration_seconds: duration,
   add: takes('v*', onIntegers(INTEGERS.add)),
@@ -229,6 +229,6 @@ export const FUNCTIONS: Readonly<Record<string, TemplateFunction>> = {
   unixEpochNanos: takes('t', ({ nanos }) => String(nanos)),
   unixToTime: takes('s', (text) => {
     const unit = /^\d+$/.test(text) ? EPOCH_NANOS[text.length] : undefined;
-    return unit === undefined ? fail('the text is no time since 1970') : new Time(BigInt(text) * unit);
+    return unit === undefined ? fail('the text is not a time since 1970') : new Time(BigInt(text) * unit);
   }),
 };

@@ -25,7 +25,7 @@ const QUOTIENT_PLACES = 16;
 
 function decimalOf(value: Value): Decimal {
   const float = toFloat(value);
-  if (!Number.isFinite(float)) fail(`${float} is no decimal number`);
+  if (!Number.isFinite(float)) fail(`${float} is not a decimal number`);
   const [mantissa = '', exponent] = float.toExponential().split('e');
   return [BigInt(mantissa.replace('.', '')), Number(exponent) - (mantissa.split('.')[1]?.length ?? 0)];
 }

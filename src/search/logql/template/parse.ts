@@ -180,7 +180,7 @@ class Parser {
     const sign = names.at(-1) ?? '=';
     const variables = names.filter((_, at) => at % 2 === 0);
     if (count > variablesMax || !sign.endsWith('=') || !variables.every((name) => /^\$[^.]*$/.test(name)))
-      this.#refuse('has a wrong declaration: write $name := value');
+      this.#refuse('has an invalid declaration: write $name := value');
     const value = this.#commands();
     return {
       value,
@@ -235,7 +235,10 @@ class Parser {
     if (/^["`]/.test(token)) return { kind: 'constant', value: contentOf(token, this.#position) };
     if (/^[+-]?\.?\d/.test(token)) {
       const value = integerIn(token) ?? (/[.e]/i.test(token) ? UNITS.number(token) : null);
-      return { kind: 'constant', value: value ?? this.#refuse(`has the wrong number ${token.slice(0, 64)}`) };
+      return {
+        kind: 'constant',
+        value: value ?? this.#refuse(`has the invalid number ${token.slice(0, 64)}`),
+      };
     }
     if (token === '.') return { kind: 'dot' };
     if (Object.hasOwn(CONSTANTS, token)) return { kind: 'constant', value: CONSTANTS[token] as Value };

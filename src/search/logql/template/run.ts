@@ -13,7 +13,7 @@ type Jump = 'break' | 'continue' | null;
 function argumentOf(value: Value, kind: string | undefined, name: string): Value {
   if (kind === 'i' && typeof value === 'bigint') return Number(value);
   const fits = kind === 's' ? typeof value === 'string' : kind === 't' ? value instanceof Time : kind !== 'i';
-  return fits ? value : fail(`${name} takes no ${typeOf(value)} there`);
+  return fits ? value : fail(`${name} does not accept the type ${typeOf(value)} for this argument`);
 }
 
 class Run {
@@ -68,7 +68,7 @@ class Run {
   *#items(value: Value): Generator<readonly [key: Value, item: Value]> {
     if (typeof value === 'bigint') for (let item = 0n; item < value; item += 1n) yield [item, item];
     else if (Array.isArray(value) || isMap(value)) yield* entriesOf(value, this.#context.meter);
-    else if (value !== null) fail(`range takes no ${typeOf(value)}`);
+    else if (value !== null) fail(`range cannot iterate over the type ${typeOf(value)}`);
   }
 
   /** False if there is no item. */

@@ -381,9 +381,9 @@ it('the queries of a whole dashboard wait for their turn', async () => {
 
 it('refuses bad parameters with a message', async () => {
   for (const [path, given, code, message] of [
-    ['query_range', {}, 'invalid-request', /query is missing/],
+    ['query_range', {}, 'invalid-request', /"query" is required/],
     ['query_range', { query: '{}', start: 'noon' }, 'invalid-request', /start is "noon"/],
-    ['query_range', { query: '{}', end: '1' }, 'invalid-request', /end is before start/],
+    ['query_range', { query: '{}', end: '1' }, 'invalid-request', /"end" is before "start"/],
     ['query_range', { query: '{}', limit: 5001 }, 'invalid-request', /limit/],
     ['query_range', { query: '{}', interval: '10s' }, 'invalid-request', /interval/],
     ['query_range', { query: '1', step: '1ms' }, 'invalid-request', /11000 points/],

@@ -267,7 +267,7 @@ const cases: Case[] = [
     LOG,
     { body: '"a"\n{"value":"b"}\n', headers: JSON_TYPE },
     'invalid-request',
-    /its lines are, so send it as application\/x-ndjson/,
+    /but one per line: send it as application\/x-ndjson/,
   ],
   [
     'one line sent as JSON',

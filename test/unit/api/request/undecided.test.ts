@@ -120,7 +120,7 @@ test('an answer that lacks an undecided namespace says so, and a name or an aler
     assert.equal(JSON.parse((await get(user, `/api/v1/${path}`)).text).partial, true);
   assert.match(
     (await get(user, '/loki/api/v1/query_range', { query: '{pod="web"}' })).text,
-    /"warnings":\["Kubernetes has not decided/,
+    /"warnings":\["Kubernetes has not finished the access checks/,
   );
   const alert = (selector) => get(user, '/loki/api/v1/query', { query: `count_over_time(${selector}[1h])` });
   assertProblem(await alert('{pod="web"}'), 'access-unavailable');
@@ -148,7 +148,7 @@ test('the client and dlog report the gap, also if it closes between two pages', 
   };
   assert.match(
     (await dlog('search', '--json', 'line'))[1],
-    /this search is incomplete: Kubernetes has not decided/,
+    /this search is incomplete: Kubernetes has not finished the access checks/,
   );
   assert.match((await dlog('search', '--count', 'line'))[0].message, /some topics are missing/);
   const client = new LogClient({ target: url, token: user });

@@ -29,7 +29,7 @@ test('rejects anything but a list of ids, with the reason', async (t) => {
     '': 'not JSON',
     '[]': 'not a JSON object',
     '{"ids":["a"],"ids":["b"]}': 'duplicate field',
-    '{}': 'not an object with ids',
+    '{}': 'must be a JSON object with the field',
     '{"ids":[]}': 'must be null or a list',
     '{"ids":"logger-0"}': 'must be null or a list',
     '{"ids":["Logger"]}': '"Logger" is not the id of a logger',

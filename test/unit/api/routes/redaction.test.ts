@@ -8,7 +8,7 @@ test("a team sees that there is a risk, but not the scheduler's message", async 
   const risks = [{ message: 'logger-1 has no node (taint team=bank)', runbook: 'page.md' }];
   assert.deepEqual(redactedStatus({ ...status, risks }, false).risks, [
     {
-      message: 'logger-0 reports a risk; the details need the right to read all namespaces',
+      message: 'logger-0 reports a risk; the details require permission to read all namespaces',
       runbook: 'page.md',
     },
   ]);

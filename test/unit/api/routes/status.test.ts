@@ -124,7 +124,7 @@ test('scripts of this logger’s pages get an answer that they can read instead 
   assert.equal(await statusFor({}), 307);
   const headers = { 'sec-fetch-site': 'same-origin' };
   const problem = assertProblem(await send(`${url}/api/v1/producers/7`, { headers }), 'not-leader');
-  assert.match(problem.detail, /logger-1 leads.*http:\/\/leader\.test\/docs/);
+  assert.match(problem.detail, /logger-1 is the leader.*http:\/\/leader\.test\/docs/);
 });
 
 for (const [probe, method] of [

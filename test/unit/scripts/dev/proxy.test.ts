@@ -130,7 +130,10 @@ describe('the token that the gateway adds', () => {
       const url = await start(t, 'generated');
       assert.equal((await append(url, { host: 'site.test:8080' }))[1], 'gateway: use the name localhost\n');
       for (const headers of [{ origin: 'http://site.test' }, { 'sec-fetch-site': 'same-site' }])
-        assert.deepEqual(await append(url, headers), [403, 'gateway: pages of other sites may only read\n']);
+        assert.deepEqual(await append(url, headers), [
+          403,
+          'gateway: web pages from other sites may only send read requests\n',
+        ]);
     });
   }
 
