@@ -14,7 +14,8 @@ import {
 import { sizeOf } from '../../../src/cleaner/merging.ts';
 import { encodePack, NodeDisk, openLog } from '../../../src/log/index.ts';
 import { INDEX_VERSION } from '../../../src/search/blocks/block.ts';
-import { createPodsTopic, onVolumesOf } from '../../support/full-volume.ts';
+import { eventually } from '../../support/eventually.ts';
+import { createPodsTopic, metricsAt, onVolumesOf } from '../../support/full-volume.ts';
 import type { Rig } from '../rig.ts';
 import { sum, textAt } from '../search/work.ts';
 import { type Sample, TOPICS_PER_SAMPLE } from './samples.ts';
@@ -113,7 +114,10 @@ export async function prefill(
       headers: { 'content-type': 'application/json' },
       body: JSON.stringify({ settings: { 'otlp.format': 'line', 'budget.topic': 'pods' } }),
     });
-  await rig.leader();
+  await eventually('all logs have the same end', async () => {
+    const metrics = await Promise.all(rig.loggers.apis.map(metricsAt));
+    return new Set(metrics.map((one) => one.log_end_offset)).size === 1;
+  });
   // All at once, so that no election makes their logs differ.
   await Promise.all(rig.loggers.all.map((logger) => logger.kill()));
   const directories = rig.loggers.all.map(({ dataDir }) => dataDir);
