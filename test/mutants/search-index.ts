@@ -43,12 +43,7 @@ export const INDEX_MUTANTS = mutantsOf({
     '0',
     followers,
   ],
-  'copy: a follower that is searched steadily waits': [
-    TAILS,
-    'served.index.isSearchedSteadily',
-    'false',
-    followers,
-  ],
+  'copy: a follower that is searched waits': [TAILS, 'served.index.isQueried', 'false', followers],
   "period: a summary's ends a millisecond late": [SUMMARY, '>= period.untilMs', '> period.untilMs', periods],
   "period: a summary's begins a millisecond early": [
     SUMMARY,

@@ -20,8 +20,6 @@ export const removeFile = (path: string): unknown =>
 
 /** An index counts as searched for this long after a search. */
 const SEARCHED_MS = 5 * 60_000;
-/** One command or page makes several searches. Those within this time count as one. */
-const BURST_MS = 5000;
 
 export class PartitionIndex {
   readonly #directory: string;
@@ -33,8 +31,8 @@ export class PartitionIndex {
   floor = 0;
   /** When a search last began to use it, by `performance.now`. */
   searchedMs = Number.NEGATIVE_INFINITY;
-  /** The first and the last of the latest series of searches, without live tails. */
-  #series = { fromMs: 0, toMs: Number.NEGATIVE_INFINITY };
+  /** Like `searchedMs`, but without live tails. */
+  #queriedMs = Number.NEGATIVE_INFINITY;
 
   constructor(directory: string) {
     this.#directory = directory;
@@ -61,17 +59,15 @@ export class PartitionIndex {
     return performance.now() < this.searchedMs + SEARCHED_MS;
   }
 
-  get isSearchedSteadily(): boolean {
-    const { fromMs, toMs } = this.#series;
-    return toMs - fromMs >= BURST_MS && performance.now() < toMs + SEARCHED_MS;
+  /** Whether a search other than a live tail has used it recently, so that more are likely to follow. */
+  get isQueried(): boolean {
+    return performance.now() < this.#queriedMs + SEARCHED_MS;
   }
 
   /** A live tail reads each new record once, before any logger has a block for it. */
   noteSearch(isTail: boolean): void {
-    const nowMs = performance.now();
-    this.searchedMs = nowMs;
-    const { fromMs, toMs } = this.#series;
-    if (!isTail) this.#series = { fromMs: nowMs < toMs + SEARCHED_MS ? fromMs : nowMs, toMs: nowMs };
+    this.searchedMs = performance.now();
+    if (!isTail) this.#queriedMs = this.searchedMs;
   }
 
   /** False once this very object has been removed or replaced. */

@@ -123,7 +123,7 @@ export class Rebuilder {
    */
   async #isLeftToLeader({ partition, index, block }: Outdated, update: IndexUpdate): Promise<boolean> {
     const { indexes, read, copier } = this.#parts;
-    if (!update.isFollower || index.isSearchedSteadily) return false;
+    if (!update.isFollower || index.isQueried) return false;
     if (performance.now() < (this.#awaitedMs.get(index) ?? 0)) return true;
     const low = lowOf({ partition, index });
     const oldest = index.blocks.find((one) => isOutdated(one) && one.to > low);

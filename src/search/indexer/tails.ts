@@ -28,8 +28,7 @@ export class Tails {
 
   /** Where a copy would begin. Null for a tail that this logger builds without asking, such as the first block of an index. */
   copiedOf(served: Indexed): ReturnType<typeof newestOf> {
-    if (!this.#isFollower || served.index.isSearchedSteadily || performance.now() < this.#behindUntilMs)
-      return null;
+    if (!this.#isFollower || served.index.isQueried || performance.now() < this.#behindUntilMs) return null;
     const plan = newestOf(served, this.#sizes);
     return plan !== null && Number.isFinite(plan.sizeBytes) ? plan : null;
   }

@@ -129,22 +129,20 @@ test('a follower makes few requests in vain, however many partitions wait for th
   assert.equal(follower.counts.parsedReads, 0);
 });
 
-test('a burst of searches makes a follower copy at once, and neither that nor a live tail makes it build', async (t) => {
+test('a live tail makes a follower copy at once, but not build', async (t) => {
   const { leader, follower, run } = await clusterOf(t).begin();
   await run(1, 40);
   assert.equal(lagOf(follower), 40);
   for (let second = 0; second < 20; second += 1) {
-    await follower.search(second < 3 ? COUNT : { query: '', output: rows(1), isBackward: false });
+    await follower.search({ query: '', output: rows(1), isBackward: false });
     const { parsedReads } = follower.counts;
     await run(1, 40);
     assert.deepEqual([follower.counts.parsedReads, lagOf(follower)], [parsedReads, lagOf(leader)]);
   }
 });
 
-test('a follower that is searched steadily builds its newest blocks, until five minutes after the last search', async (t) => {
+test('a follower that is searched builds its newest blocks, until five minutes after the last search', async (t) => {
   const { follower, run, assertWhole } = await clusterOf(t).begin();
-  await follower.search(COUNT);
-  await run(5);
   await follower.search(COUNT);
   await run(1, 3, [follower]);
   assert.deepEqual([lagOf(follower), follower.counts.requests], [0, 0]);
@@ -180,10 +178,11 @@ test('a follower waits for a slow leader, but not for one that is far behind', a
   assert.equal(lagOf(follower), 0);
   await run(60);
   await run(10, 100);
-  await assertWhole();
+  await run(11);
   follower.counts.parsedReads = 0;
   await run(10, 100);
   assert.equal(follower.counts.parsedReads, 0);
+  await assertWhole();
 });
 
 test('a follower builds the blocks that the leader has deleted for lack of room', async (t) => {
