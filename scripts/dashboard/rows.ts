@@ -251,7 +251,7 @@ const api: Row = {
     ),
     graph(
       'Kafka bytes',
-      "Exchanged with Kafka's clients.",
+      'Bytes exchanged with Kafka clients.',
       'Bps',
       rates('direction', loggers('kafka_bytes_total')),
     ),
@@ -288,7 +288,7 @@ const consul: Row = {
   panels: [
     graph(
       'Loggers that can use Consul',
-      'They reach it and can read the register. The others cannot take over; the present leader continues.',
+      'Loggers that reach Consul and can read the register. The others cannot take over, but the current leader continues.',
       'short',
       query(
         `sum(${maxBy('pod', `${loggers('consul_reachable')} * ${loggers('register_readable')}`)})`,

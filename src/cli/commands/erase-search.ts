@@ -135,7 +135,7 @@ function take(found: Found, record: FoundRecord, info: TopicInfo | undefined, co
   if (info.settings['otlp.format'] !== 'line')
     throw new CliError(
       'usage',
-      `nothing was changed: offset ${offset} in partition ${partition} of ${topic} matches, but that topic holds no collected lines`,
+      `nothing was changed: offset ${offset} in partition ${partition} of ${topic} matches, but only lines in topics with otlp.format=line can be erased one by one`,
       { hint: OTHER_WAYS },
     );
   found.lines.add({ topic, topicId: info.id, partition }, offset);

@@ -312,7 +312,7 @@ test('a match in a topic without collected lines is refused, with the other ways
     { key: null, value: Buffer.from('user=4711'), headers: [] },
   ]);
   const { error } = await world.dlog(MATCHING);
-  assert.match(`${error.message} ${error.hint}`, /holds no collected lines.*--through/);
+  assert.match(`${error.message} ${error.hint}`, /topics with otlp\.format=line.*--through/);
   assert.deepEqual(world.sent, []);
   assert.equal((await world.dlog([...MATCHING, '--topic', 'pods*'])).error, null);
 });
