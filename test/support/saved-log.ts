@@ -28,7 +28,7 @@ export async function savedLog(options = {}, memory = new MemoryBucket()) {
     cleaner,
     appends,
     backUpIfDue: round(/backup/),
-    sweep: round(/sweep/),
+    sweep: round(/Cleaning up/),
     backups: () => [...memory.objects.keys()].filter((key) => key.includes('/backups/')),
     configure: (settings) =>
       parts.command({ configure: { id: null, settings: Object.entries(settings), replace: true } }),

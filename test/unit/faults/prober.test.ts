@@ -20,9 +20,9 @@ test('rejects a span that ends before the failures do, or has no calls', () => {
   assert.throws(() => failingMs([], { sinceMs: 0, untilMs: 60 }), /did not succeed/);
 });
 
-test('a new table of faults keeps the clients’ tables', () => {
+test('a new table of faults keeps the tables before and after it', () => {
   const kept = withSection(readFileSync(PAGE, 'utf8'), 'faults', 'new');
-  assert.match(kept, /^\| Java \|/m);
+  assert.match(kept, /^\| command \| records\/s \|/m);
   assert.match(kept, /^\| failover \| runs \|/m);
   assert.doesNotMatch(kept, /^\| fault \| runs \|/m);
 });
