@@ -60,7 +60,10 @@ export function followBackup(
       : `will start empty: ${url} has no backup of it`;
     out.info({ event: 'restore' }, `If the cluster ${config.cluster} has no log, it ${chosen}`);
     if (found?.damage)
-      out.warn({ event: 'restore' }, `A newer backup cannot be restored: ${found.damage.message}`);
+      out.warn(
+        { event: 'restore' },
+        `The newest backup is damaged, so a restore would use an older one: ${found.damage.message}`,
+      );
   };
   const follow = async (): Promise<void> => {
     for (let key: string | null = null; isNew() && !ending.aborted; await pause(SEED_POLL_MS, ending)) {

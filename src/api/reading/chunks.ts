@@ -147,7 +147,10 @@ export class Chunks {
     if (begun === null && loopShare.spent()) await loopShare.turn();
     const chunk = chunkOf(span.batches, from, Math.min(below, span.below), format, maxBytes);
     if (chunk.bytes.length === 0 && chunk.next.offset === from.offset)
-      throw new LoggerError('internal', `a read from ${from.offset} found no record`);
+      throw new LoggerError(
+        'internal',
+        `this logger found no record at offset ${from.offset}, where it expected one`,
+      );
     if (chunk.next.offset < span.below) this.#keep(span);
     else span.batches.forEach(release);
     return chunk;

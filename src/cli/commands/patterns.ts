@@ -110,7 +110,7 @@ export async function patterns(context: SearchContext<PatternsOptions>, placeOf?
     const [first] = 'changes' in found ? found.changes : found.patterns;
     if (terminal.isScreen && first !== undefined)
       terminal.note(
-        `hint: in dlog search, ${quoted(first.query)} finds the first of these${changed ? '' : '; put NOT before it to exclude that pattern'}`,
+        `hint: to see the lines of the first row, use the query ${quoted(first.query)} in dlog search${changed ? '' : '; to exclude them, put NOT before it'}`,
       );
   }
   requireComplete(found);

@@ -109,7 +109,8 @@ function headingOf(row: TroubleRow): string {
     `since ${secondOf(since)}${orEarlier ? ' or earlier' : ''}`,
     ended !== undefined && `until ${secondOf(ended)}`,
     rollout !== undefined && `after the rollout of ${secondOf(rollout)}`,
-    silentSince !== undefined && `(last known state: no data since ${secondOf(silentSince)})`,
+    silentSince !== undefined &&
+      `(last known state; its collector has sent nothing since ${secondOf(silentSince)})`,
   ];
   return heading.filter(Boolean).join('  ');
 }

@@ -88,7 +88,7 @@ test('each row says how urgent it is, and whether its data is stale', () => {
       'shop/mysql  [warning]  9 errors',
       '  and 1 more with this cause (1 critical):',
       '    shop/cart  [critical]  [new]  9 errors',
-      'shop/edge  [warning]  9 errors  (last known state: no data since 2026-01-02 12:04:00)',
+      'shop/edge  [warning]  9 errors  (last known state; its collector has sent nothing since 2026-01-02 12:04:00)',
       'shop/orders  [no alert]  9 errors',
       'shop/mailer  [ended]  9 errors  until 2026-01-02 11:00:00',
     ],
