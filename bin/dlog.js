@@ -1,22 +1,23 @@
 #!/usr/bin/env node
-// Starts dlog, on any Node from 20 on. It runs the sources in the repository, so that a stale build is never used, and dist/
+// Starts dlog. It runs the sources in the repository, so that a stale build is never used, and dist/
 // in the installed package, which has no sources.
 import { existsSync } from 'node:fs';
 import module from 'node:module';
 import { fileURLToPath } from 'node:url';
-import { findNode24, isNewEnough } from './find-node.js';
-import { endWithNpm, runAgainWith } from './process.js';
+import { endWithNpm } from './process.js';
 
 const EXIT_CONFIG = 78;
+const NODE_MAJOR_MIN = 26;
 
+// npm only warns about `engines`, and an older Node.js would fail with a syntax error.
+if (Number.parseInt(process.versions.node, 10) < NODE_MAJOR_MIN)
+  fail(
+    `Node.js ${NODE_MAJOR_MIN} or later is required, but this is ${process.version}. Install it from https://nodejs.org.`,
+  );
 endWithNpm();
-if (isNewEnough(process.version)) {
-  // The compile cache saves the time that Node needs to strip the types.
-  module.enableCompileCache();
-  await import(mainFile(takeProgram()).href).catch(explainMissingPackage);
-} else {
-  runAgainWith(await findNode24().catch((error) => fail(error.message)));
-}
+// The compile cache saves the time that Node needs to strip the types.
+module.enableCompileCache();
+await import(mainFile(takeProgram()).href).catch(explainMissingPackage);
 
 /** `start` and `serve` are programs of their own, which do not load the other commands. Removes their name from the arguments. */
 function takeProgram() {

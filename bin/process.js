@@ -1,6 +1,4 @@
-// Keeps dlog one process for whoever started it, although npm, a shell or an older Node may stand in between.
-import { spawn } from 'node:child_process';
-import { constants } from 'node:os';
+// Keeps dlog one process for whoever started it, although npm or a shell may stand in between.
 
 const PARENT_CHECK_MS = 200;
 /** A script of npm, or the command of npx, that runs dlog in the foreground. */
@@ -18,23 +16,4 @@ export function endWithNpm() {
     clearInterval(timer);
     process.kill(process.pid, 'SIGTERM');
   }, PARENT_CHECK_MS).unref();
-}
-
-/**
- * Runs this program with another Node, passes signals on, and ends as it does. A signal to the whole
- * process group therefore arrives twice (see src/lib/signals.ts).
- * @param {string} node
- */
-export function runAgainWith(node) {
-  const child = spawn(node, process.argv.slice(1), { stdio: 'inherit' });
-  // SIGKILL cannot be passed on. A shell reads from a pipe, which the kernel closes when this process ends.
-  const script = ['-c', 'read _; kill -KILL "$1"', 'guard', String(child.pid)];
-  const guard = spawn('/bin/sh', script, { stdio: ['pipe', 'ignore', 'ignore'], detached: true });
-  guard.once('error', () => {}); // without a shell the child is unguarded
-  for (const signal of /** @type {const} */ (['SIGINT', 'SIGTERM', 'SIGHUP']))
-    process.on(signal, () => child.kill(signal));
-  child.once('exit', (code, signal) => {
-    guard.kill('SIGKILL'); // another process may get the id
-    process.exit(signal === null ? code : 128 + constants.signals[signal]);
-  });
 }

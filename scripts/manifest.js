@@ -1,5 +1,5 @@
 // `node scripts/manifest.js trim|restore`, around `npm pack`. The programs in the tarball are bundles, so its manifest names only
-// what they still load: native code, and the client's libraries. It is JavaScript because it may run on an older Node.
+// what they still load: native code, and the client's libraries.
 import { copyFileSync, existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 
 const MANIFEST = 'package.json';
@@ -9,7 +9,7 @@ const ORIGINAL = '.cache/package.original.json';
 const read = (file) => JSON.parse(readFileSync(file, 'utf8'));
 
 function trim() {
-  const { devDependencies, bundleDependencies, ...manifest } = read(MANIFEST);
+  const { devDependencies, devEngines, bundleDependencies, ...manifest } = read(MANIFEST);
   // A pack that was interrupted has left the trimmed manifest, and the original.
   if (devDependencies === undefined) return;
   mkdirSync('.cache', { recursive: true });

@@ -5,7 +5,7 @@ import { writeFileSync } from 'node:fs';
 import { brotliCompressSync, constants } from 'node:zlib';
 
 const SOURCES =
-  /^(src\/|charts\/|bin\/|scripts\/(build\.ts|need-node|node\/)|Dockerfile$|package(-lock)?\.json$|tsconfig[.\w]*\.json$)/;
+  /^(src\/|charts\/|bin\/|scripts\/build\.ts|Dockerfile$|package(-lock)?\.json$|tsconfig[.\w]*\.json$)/;
 const MAX_ARCHIVE_BYTES = 64 * 1024 * 1024;
 
 const [commit] = process.argv.slice(2);

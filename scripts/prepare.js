@@ -1,9 +1,8 @@
 // Builds the package when npm installs it from git. npm also runs this script in a checkout, at `npm ci` and `npx dlog`, where
-// nothing needs a build, and it only reports a missing Node. It is JavaScript because it may run before Node 24 is installed.
+// nothing needs a build.
 import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, realpathSync, unlinkSync } from 'node:fs';
 import { join } from 'node:path';
-import { isNewEnough, NODE_VERSION } from '../bin/find-node.js';
 
 const NPMS_CLONE = /[\\/]tmp[\\/]git-clone\w+$/;
 /** Settings of the user's installation, which the one in the clone must not inherit. */
@@ -19,17 +18,6 @@ if (NPMS_CLONE.test(clone) && !existsSync('dist')) {
   if (existsSync('node_modules/esbuild')) npm('run', 'build');
   else npm('ci', '--include=dev', '--no-audit', '--no-fund'); // which runs this script again
   undoGlobalLink();
-} else if (['ci', 'install'].includes(process.env.npm_command ?? '')) reportMissingNode();
-
-/** npm does not report that an optional package has failed to install. */
-function reportMissingNode() {
-  if (!existsSync('node_modules/optional-node') || existsSync('node_modules/node/bin/node')) return;
-  const advice = isNewEnough(process.version)
-    ? 'Run single files with `node` instead of `npx node`.'
-    : 'It is too old: install Node 24 or later from https://nodejs.org.';
-  process.stderr.write(
-    `npm could not install Node ${NODE_VERSION} for ${process.platform}-${process.arch}, so the scripts use your Node ${process.version}. ${advice}\n`,
-  );
 }
 
 /**

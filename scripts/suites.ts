@@ -253,8 +253,7 @@ export const SUITES: Readonly<Record<string, Suite>> = {
   },
   install: {
     whole: {
-      about:
-        'the package from a tarball and from git, on Node 20, 22 and 26, and clones without development dependencies or the package `node`',
+      about: 'the package from a tarball and from git, and a clone without development dependencies',
       tier: 'release',
       lane: 'local',
       minutes: 7,

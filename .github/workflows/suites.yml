@@ -14,7 +14,6 @@ permissions:
 env:
   TIER: ${{ inputs.tier }}
 
-# `npm ci` installs the Node version that the project needs, so no job sets one up.
 jobs:
   list:
     runs-on: ubuntu-24.04
@@ -23,10 +22,13 @@ jobs:
       jobs: ${{ steps.list.outputs.jobs }}
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+      - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
+        with:
+          node-version: 26
       - run: npm ci
       - id: list
         run: |
-          jobs=$(npx node scripts/tiers.ts jobs "$TIER")
+          jobs=$(node scripts/tiers.ts jobs "$TIER")
           echo "jobs=$jobs" >> "$GITHUB_OUTPUT"
 
   run:
@@ -43,10 +45,13 @@ jobs:
       SUITE: ${{ matrix.suite }}
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+      - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
+        with:
+          node-version: 26
       - run: npm ci
       - name: Install the tools that the runner lacks
         run: |
-          packages=$(npx node scripts/tiers.ts packages "$TIER" "$SUITE")
+          packages=$(node scripts/tiers.ts packages "$TIER" "$SUITE")
           if [ -n "$packages" ]; then
             sudo apt-get update
             echo "$packages" | xargs sudo apt-get install -y --no-install-recommends

@@ -252,7 +252,7 @@ spec:
             - name: alertmanager-data
               mountPath: /alertmanager
         - name: guard
-          image: node:24.24.0-slim
+          image: node:26.15.1-slim
           command: [node, /guard/guard.mjs]
           env:
             - name: NODE_EXTRA_CA_CERTS

@@ -1,5 +1,5 @@
 // Builds OpenTelemetry's Collector from the module in collector/, for the tests of the switch from it and of its recipe, and for a benchmark.
-// It takes minutes the first time; `npx node scripts/tools/collector.ts` does it ahead of the tests.
+// It takes minutes the first time; `node scripts/tools/collector.ts` does it ahead of the tests.
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { cached } from '../../src/stack/tools/tool.ts';

@@ -365,7 +365,7 @@ export function bytesCrc(buffers: readonly Buffer[]): number {
 
 /** Iterates over the batches in a buffer of whole batches. `bytes` is a view. */
 export function* batchesOf(buffer: Buffer): Generator<ParsedBatch> {
-  for (let at = 0; at < buffer.length; ) {
+  for (let at = 0; at < buffer.length;) {
     const problem = headerProblem(buffer, at, true);
     if (problem !== null) throw new RangeError(`byte ${at}: ${problem}`);
     const header = readHeader(buffer, at);

@@ -186,7 +186,7 @@ function begin(names: Names, form: Form): Form {
 
 /** Writes the bytes from `from` on, and the closing quote. Returns where to continue if the chunk is full before that. */
 function writeString(bytes: Buffer, form: Form, from: number, splitBytes: number): InField | null {
-  for (let at = from; at < bytes.length; ) {
+  for (let at = from; at < bytes.length;) {
     const room = splitBytes - json.sizeBytes;
     if (room <= 0) return { form, writtenBytes: at };
     const sliceBytes = BASE64_GROUP_BYTES * Math.ceil(room / ESCAPE_MAX_BYTES / BASE64_GROUP_BYTES);

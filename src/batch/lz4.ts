@@ -114,7 +114,7 @@ function someSequences(block: Buffer, plain: Buffer | null, progress: Progress):
   let { at } = progress;
   ({ position } = progress);
   let isDone = false;
-  for (const end = position + STEP_BYTES; position < end; ) {
+  for (const end = position + STEP_BYTES; position < end;) {
     if (position >= block.length) throw new RangeError('an LZ4 block is cut off');
     const token = block[position++] as number;
     const literalBytes = lz4Length(block, token >>> 4);

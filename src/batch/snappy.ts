@@ -19,7 +19,7 @@ const XERIAL_HEADER_BYTES = 16;
 
 export function* snappyBlocks(bytes: Buffer): Generator<Block, void, void> {
   if (!bytes.subarray(0, XERIAL_MAGIC.length).equals(XERIAL_MAGIC)) return yield blockOf(bytes);
-  for (let at = XERIAL_HEADER_BYTES; at < bytes.length; ) {
+  for (let at = XERIAL_HEADER_BYTES; at < bytes.length;) {
     const from = at + 4;
     at = from + slice(bytes, at, from).readUInt32BE(0);
     yield blockOf(slice(bytes, from, at));

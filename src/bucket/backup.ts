@@ -214,7 +214,7 @@ function* valuesIn(bytes: Buffer): Generator<unknown, void, void> {
   let textBytes = 0;
   let rest = Buffer.alloc(0);
   try {
-    for (let at = 0; at < bytes.length; ) {
+    for (let at = 0; at < bytes.length;) {
       const next = bytes.indexOf(PIECE_START, at + 1);
       const piece = bytes.subarray(at, next === -1 ? bytes.length : next);
       const lines = gunzipSync(piece, { maxOutputLength: TEXT_MAX_BYTES - textBytes });

@@ -141,7 +141,7 @@ export class Reader {
   /** The offset of the first batch with this log time or a later one; null if the backup has none. */
   async offsetAt(pointer: Pointer, id: string, timeMs: number): Promise<number | null> {
     const opened = await this.#open(pointer, id);
-    for (let from = 0; opened !== null; ) {
+    for (let from = 0; opened !== null;) {
       const block = await blockAt(within(opened.saved.extents, from, Infinity), timeMs, opened.list);
       if (block === null) break;
       const offset = await this.#offsetIn(opened, id, block, timeMs);

@@ -72,7 +72,7 @@ export async function savePartitions(parts: SaveParts): Promise<Pick<Backup, 'of
   };
   let gatheredBytes = 0;
   let offset = parent.offset;
-  for (let leftBytes = stepBytes; offset < cut.offset && leftBytes > 0; ) {
+  for (let leftBytes = stepBytes; offset < cut.offset && leftBytes > 0;) {
     if (loopShare.spent()) await loopShare.turn();
     assertWanted();
     const maxBytes = Math.min(READ_BYTES, Math.ceil(leftBytes));

@@ -120,7 +120,7 @@ async function dueAmong(
 
 /** Consecutive partitions whose small blocks fit into memory together. */
 function* groupsOf(due: readonly Rooted[]): Generator<{ members: Rooted[]; blocks: Extent[] }> {
-  for (let next = 0; next < due.length; ) {
+  for (let next = 0; next < due.length;) {
     const members: Rooted[] = [];
     const blocks: Extent[] = [];
     let sizeBytes = 0;

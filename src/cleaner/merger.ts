@@ -148,7 +148,7 @@ export class Merger {
     const stride = Math.ceil((to - from) / SAMPLES);
     let beforeBytes = 0;
     let afterBytes = 0;
-    for (let offset = from; offset < to; ) {
+    for (let offset = from; offset < to;) {
       const stored = await readStored(this.#parts, place, offset, Math.ceil(mergedBytes / 4));
       const merging = new Merging(mergedBytes, share);
       let sizeBytes = 0;

@@ -67,7 +67,7 @@ async function* deletedKeys(
       deleted.set(digest, (deleted.get(digest) ?? partition) === partition ? partition : SEVERAL);
       return true;
     };
-    for (let from = 0; from < to; ) {
+    for (let from = 0; from < to;) {
       from = await scanTombstones(parts, place, { from, to }, note, budget);
       if (budget.leftBytes <= 0) return;
       if (deleted.size < keysMax) continue;

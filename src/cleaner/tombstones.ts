@@ -43,7 +43,7 @@ export async function scanKeys(
   visit: Visit,
   budget = { leftBytes: Infinity },
 ): Promise<TopicOffset> {
-  for (let next = span.from; ; ) {
+  for (let next = span.from; ;) {
     const from = Math.max(next, parts.log.partition(place).first);
     if (from >= span.to) return span.to;
     if (budget.leftBytes <= 0) return from;

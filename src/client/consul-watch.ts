@@ -50,7 +50,7 @@ export async function watchRegister(
   const key = `distributed-logger/${cluster}/leader`;
   let index = 0;
   let reported = 0;
-  for (let failures = 0, at = 0; !signal.aborted; ) {
+  for (let failures = 0, at = 0; !signal.aborted;) {
     const path = `/v1/kv/${key}?index=${index}&wait=${WAIT_SECONDS}s`;
     const limits = { timeoutMs: TIMEOUT_MS, signal };
     const current = token();

@@ -90,7 +90,7 @@ export class LeaderDiscovery {
   async #askOn(url: string, signal: AbortSignal): Promise<void> {
     this.#asked.add(url);
     let pauseMs = FIRST_PAUSE_MS;
-    for (let waits = false; !signal.aborted && this.#isWanted(url); ) {
+    for (let waits = false; !signal.aborted && this.#isWanted(url);) {
       const nextMs = this.#now() + pauseMs;
       // A logger with too many live readers rejects a request that waits, so the one after a failure does not.
       waits = await this.#ask(url, signal, waits);

@@ -354,7 +354,7 @@ export async function* followMatches(
     let gapCode: string | undefined;
     if (cursor === undefined && since === undefined)
       cursor = (await page(connection, { ...options, limit: 1 }, 0)).value.end.follow;
-    for (let pauses = 0; !signal?.aborted; ) {
+    for (let pauses = 0; !signal?.aborted;) {
       const { value, url } = await page(
         connection,
         { ...options, cursor, order: 'oldest', limit: PAGE_RECORDS },

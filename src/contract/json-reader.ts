@@ -137,7 +137,7 @@ const SURROGATE_MASK = 0xfc00;
 function unescaped(text: Buffer, from: number, to: number): Buffer {
   const plain = Buffer.allocUnsafe(to - from);
   let end = 0;
-  for (let at = from; at < to; ) {
+  for (let at = from; at < to;) {
     const byte = text[at++] as number;
     if (byte !== BACKSLASH) {
       plain[end++] = byte;

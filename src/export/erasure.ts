@@ -79,7 +79,7 @@ export async function eraseKeys(parts: EraseParts, id: string, all: readonly Tab
   const files = all.filter((file) => !file.isMarker && overlaps(file, { from: 0, to: below }));
   if (!files.every(parts.mayErase)) return;
   const own = files.filter(({ from }) => owns(worker, id, from));
-  for (const shards: Shard[] = own.length > 0 ? [{ index: 0, count: 1 }] : []; shards.length > 0; ) {
+  for (const shards: Shard[] = own.length > 0 ? [{ index: 0, count: 1 }] : []; shards.length > 0;) {
     const { index, count } = shards.pop() as Shard;
     const isDeleted = await deletionsIn(parts, { partition, files, below }, { index, count });
     if (isDeleted === null)
@@ -190,7 +190,7 @@ async function deletionsIn(
 
 /** The records of a partition in the bucket, batch by batch. */
 async function* savedKeys(log: SavedLog, partition: SavedPartition): AsyncGenerator<Iterable<Row>> {
-  for (let span: Span = { from: partition.start, to: partition.end }; span.from < span.to; ) {
+  for (let span: Span = { from: partition.start, to: partition.end }; span.from < span.to;) {
     const block = await log.read(partition, span);
     if (block.length === 0) return;
     for (const stored of batchesOf(block))

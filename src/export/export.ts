@@ -117,7 +117,7 @@ class Run {
 
   /** If lines were erased during this run, it may have written their text over a file that another run had cleaned. */
   async #eraseLate(): Promise<void> {
-    for (let files = 0; files < this.#counts.files; ) {
+    for (let files = 0; files < this.#counts.files;) {
       ({ files } = this.#counts);
       const log = await this.#log.renewed();
       if (log.lastLineErasure <= this.#log.lastLineErasure) return;
@@ -325,7 +325,7 @@ class Run {
 
   async #fill({ partition, from, to }: Gap): Promise<void> {
     const offsets = this.#offsets;
-    for (let next = from; next < to; ) {
+    for (let next = from; next < to;) {
       const { end, records } = await this.#write(partition, { from: next, to });
       this.#counts.records += records;
       offsets.done += end - next;

@@ -59,7 +59,7 @@ export const owns = ({ index, count }: Worker, id: string, offset: number): bool
 export function* gapsIn(files: readonly Span[], span: Span): Generator<Span, void, void> {
   let { from } = span;
   for (const file of [...files.toSorted((one, other) => one.from - other.from), { from: span.to, to: 0 }]) {
-    for (const end = Math.min(file.from, span.to); from < end; ) {
+    for (const end = Math.min(file.from, span.to); from < end;) {
       const to = Math.min(end, (Math.floor(from / STRIPE_OFFSETS) + 1) * STRIPE_OFFSETS);
       yield { from, to };
       from = to;

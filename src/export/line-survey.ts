@@ -63,7 +63,7 @@ async function* opened(
   isWanted: (file: TableFile) => boolean | Promise<boolean>,
 ): AsyncGenerator<{ file: TableFile; stored: StoredFile; advance: (rows: number) => void }> {
   const seen = new Set<string>();
-  for (let isComplete = false; !isComplete; ) {
+  for (let isComplete = false; !isComplete;) {
     isComplete = true;
     const files: TableFile[] = [];
     for (const file of await filesOf(log, place))

@@ -57,7 +57,7 @@ const runsIn = (files: readonly TableFile[]): TableFile[][] =>
 
 async function merge(given: MergeParts, partition: SavedPartition, run: TableFile[]): Promise<void> {
   const { log, write, remove } = given;
-  for (let left = run; left.length > 1; ) {
+  for (let left = run; left.length > 1;) {
     const { from } = left[0] as TableFile;
     using rows = new Rows();
     const end = await rows.read(log, partition, { from, to: (left.at(-1) as TableFile).to });

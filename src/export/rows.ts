@@ -36,7 +36,7 @@ export class Rows implements Disposable {
   /** Takes records from the start of a span until the file is full or their day ends. Returns the offset at which it stopped. */
   async read(log: SavedLog, partition: SavedPartition, { from, to }: Span): Promise<number> {
     const reading = log.readingOf(partition);
-    for (let next = from; next < to; ) {
+    for (let next = from; next < to;) {
       const block = await log.read(partition, { from: next, to });
       if (block.length === 0) break;
       for (const stored of batchesOf(block))

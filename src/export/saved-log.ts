@@ -203,7 +203,7 @@ export class SavedLog {
     this.#history ??= await backupsIn(this.#stores(this.#url), this.folder);
     // A binary search for the last backup before the deletion.
     let hadRecords = false;
-    for (let [low, high] = [0, this.#history.length]; low < high; ) {
+    for (let [low, high] = [0, this.#history.length]; low < high;) {
       const middle = Math.floor((low + high) / 2);
       const { offset, hasRecords } = await this.#outlineOf(this.#history[middle] as string);
       if (createdAt < offset && !hasRecords.has(id)) high = middle;

@@ -46,7 +46,7 @@ const uniform: Assignor = function* (members, topics) {
     if (partition.owner === null) passOn(partition, Infinity);
   });
   // Each move makes the distribution more even, so this ends.
-  for (let hasMoved = true; hasMoved; ) {
+  for (let hasMoved = true; hasMoved;) {
     hasMoved = false;
     yield* eachInSteps(offersOf(readers), ({ partition, load }) => {
       if (passOn(partition, load - 1)) hasMoved = true;

@@ -46,7 +46,7 @@ const versionOf = ({ metadata }: KubernetesObject): string => metadata?.resource
 
 /** The pages of a list. `get` sends a request with further parameters. `first` has those that only the first request may have. */
 export async function* paged<T>(get: (parameters: object) => Promise<Page<T>>, first = {}) {
-  for (let more: object | null = first; more !== null; ) {
+  for (let more: object | null = first; more !== null;) {
     const page: Page<T> = await get(more);
     yield page;
     more = page.metadata?.continue ? { continue: page.metadata.continue } : null;

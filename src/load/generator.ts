@@ -135,7 +135,7 @@ class Sender {
   }
 
   async flood({ records = Infinity, signal }: Load, endMs: number): Promise<void> {
-    for (let left = records; left > 0 && !signal?.aborted; ) {
+    for (let left = records; left > 0 && !signal?.aborted;) {
       if (this.#producer.full) await this.#producer.room();
       const nowMs = performance.now();
       if (nowMs >= endMs || this.#failed.signal.aborted) return;

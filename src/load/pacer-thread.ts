@@ -13,7 +13,7 @@ const post = (message: PacerMessage): void => parentPort?.postMessage(message);
 // All threads of a process share this clock.
 const startNs = process.hrtime.bigint() + LEAD_NS;
 post({ startNs });
-for (let due = 0; due < count; ) {
+for (let due = 0; due < count;) {
   const passedMs = Number(process.hrtime.bigint() - startNs) / 1e6;
   const waitMs = (due / ratePerSecond) * 1000 - passedMs;
   if (waitMs > 0) {

@@ -195,7 +195,7 @@ export async function readBack(
   const checks = all.map((one) => one.check());
   const firsts = all.flatMap(({ first }) => first ?? []);
   const end = Math.max(...all.map(({ last }) => last)) + 1;
-  for (let next = firsts.length === 0 ? end : Math.min(...firsts); next < end; ) {
+  for (let next = firsts.length === 0 ? end : Math.min(...firsts); next < end;) {
     const page = await client.read({ offset: next, limit: PAGE_RECORDS, signal: signal() });
     for (const { offset, value } of page.records) {
       const origin = originOf(value, run, sizeBytes);

@@ -82,7 +82,7 @@ export async function tablesAt(parts: Parts, offset: number): Promise<Tables> {
   const segment = content.segments.holding(offset);
   const { list: segments } = content.segments;
   const tables = await savedTables({ disk, directory, segments, epochs: content.epochs }, segment);
-  for (let at = segment.base; at < offset; ) {
+  for (let at = segment.base; at < offset;) {
     const from = at;
     for (const buffer of await reader.read(at, { maxBytes: REPLAY_BYTES, below: offset })) {
       for (const { header, bytes } of batchesOf(buffer)) {

@@ -47,7 +47,7 @@ async function fetchBlock({ calls }: Transport, id: string, wanted: WantedBlock)
   if (first.sizeBytes > BLOCK_MAX_BYTES) return null;
   // With its own memory, which moves to the search thread.
   const bytes = Buffer.alloc(first.sizeBytes);
-  for (let at = bytes.write(first.base64, 'base64'); at < bytes.length; ) {
+  for (let at = bytes.write(first.base64, 'base64'); at < bytes.length;) {
     const part = await calls.call(id, 'index-block', { ...wanted, at });
     if (part === null || part === 'later') return part;
     if (part.from !== first.from || part.to !== first.to || part.sizeBytes !== first.sizeBytes)

@@ -78,7 +78,7 @@ export async function summarize(view, isSlow = false) {
   say(byId('chart-error'), '');
   if (isSlow) showCounting(view);
   else showEnded('Counting');
-  for (let isRenewed = false; !signal.aborted; ) {
+  for (let isRenewed = false; !signal.aborted;) {
     const startMs = performance.now();
     let pauseMs = RENEWAL_MS;
     onScreen.countedAtMs = loggerNow();

@@ -120,7 +120,7 @@ export class Automaton {
     const pairs = this.#pairs;
     this.#fillsLeft = FILLS_MAX;
     if (pairs === null) return this.#read(bytes, from, to);
-    for (let start = pairs.find(bytes, from, to); start >= 0; ) {
+    for (let start = pairs.find(bytes, from, to); start >= 0;) {
       let end = start + 2;
       while (start > from && pairs.hasAt(bytes, start - 1)) start -= 1;
       while (end < to && pairs.hasAt(bytes, end - 1)) end = end - start < RUN_BYTES_MAX ? end + 1 : to;

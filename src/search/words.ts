@@ -143,7 +143,7 @@ export const ID = new RegExp(`[a-z\\d]{${ID_CHARS}}`, 'i');
 /** `names` are those of the line's fields. It looks at few characters: the expressions would start again at each, which takes as long as to parse. */
 export function hasLongWord(line: string, names: readonly string[]): boolean {
   let hasId = false;
-  for (let from = 0; from + ID_CHARS <= line.length; ) {
+  for (let from = 0; from + ID_CHARS <= line.length;) {
     let at = from + ID_CHARS - 1;
     while (at >= from && ASCII_LETTERS[Math.min(line.charCodeAt(at), ASCII)] !== 0) at -= 1;
     if (at < from) {
@@ -158,7 +158,7 @@ export function hasLongWord(line: string, names: readonly string[]): boolean {
 
 /** The same for a value in ASCII without a backslash. */
 export function hasLongWordIn(bytes: Uint8Array, from: number, to: number): boolean {
-  for (let start = from; start + ID_CHARS < to; ) {
+  for (let start = from; start + ID_CHARS < to;) {
     let at = start + ID_CHARS;
     while (at >= start && ASCII_LETTERS[bytes[at] as number] !== 0) at -= 1;
     if (at < start) return true;

@@ -31,7 +31,7 @@ export class LimitedPartition extends PartitionAccess {
 
   override async readBatches(offset: TopicOffset, maxBytes: number): Promise<readonly Buffer[]> {
     const shown: Buffer[] = [];
-    for (let from = offset; shown.length === 0; ) {
+    for (let from = offset; shown.length === 0;) {
       const stored = await super.readBatches(
         from,
         from === offset ? maxBytes : Math.max(maxBytes, SKIP_BYTES),

@@ -80,7 +80,7 @@ export class TimeSearch {
       if (timestampMs >= wantedMs) found = { offset, timestampMs, epoch };
       return found !== null;
     };
-    for (let at = block.from; at < block.to && found === null; )
+    for (let at = block.from; at < block.to && found === null;)
       at = (await this.#scan(at, block.to, visit)).next;
     if (found === null) block.maxMs = maxMs;
     return found;

@@ -167,7 +167,7 @@ export class TopicChanges {
     if (topic === topics.default && total > 1)
       throw new LoggerError('invalid-partitions', `${name} is the default topic, which has one partition`);
     const id = topic.topicId;
-    for (let hasAdded = false; ; ) {
+    for (let hasAdded = false; ;) {
       const from = topic.partitions.length;
       if (from >= total && hasAdded) return true;
       if (from > total)

@@ -150,7 +150,7 @@ export class Pattern {
   #skip(text: string, from: number): number {
     const first = this.#first;
     if (first === null) return from;
-    for (let at = this.#skipToSign(text, from); at < text.length; ) {
+    for (let at = this.#skipToSign(text, from); at < text.length;) {
       const rune = text.codePointAt(at) as number;
       if (first.has(rune)) return at;
       at += widthOf(rune);

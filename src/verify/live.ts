@@ -100,7 +100,7 @@ async function compareAll(
   let before: ReadRecord | null = null;
   const removed = new Removed();
   for (const log of logs) Object.assign(log, { held: [], next: range.from });
-  for (let expected = range.from; ; ) {
+  for (let expected = range.from; ;) {
     if (logs.some((log) => log.held.length === 0 && log.next < range.to)) await fill(logs, range, deadline());
     const offset = Math.min(...logs.map(({ held }) => held.at(-1)?.offset ?? range.to));
     if (offset >= range.to) break;

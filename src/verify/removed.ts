@@ -31,7 +31,7 @@ export class Removed {
     { partition, to }: { readonly partition: number; readonly to: number },
     deadline: () => AbortSignal,
   ): Promise<Missing[]> {
-    for (let offset = to, end = Infinity; this.#missing.size > 0 && offset < end; ) {
+    for (let offset = to, end = Infinity; this.#missing.size > 0 && offset < end;) {
       const options = { offset, limit: PAGE_ROWS, partition, linearizable: true, signal: deadline() };
       const { records, next, commit } = await client.read(options);
       for (const record of records) this.see(record);

@@ -1,6 +1,6 @@
 // Estimates the least memory of an idle logger: Node, four of the five libraries that a logger needs, and a thread that
 // sends heartbeats, without any code of the product. Prints its resident memory. Run it with the image's variables:
-//   LD_PRELOAD=libjemalloc.so.2 MALLOC_CONF=narenas:2 npx node --max-semi-space-size=8 test/bench/bare-logger.cjs
+//   LD_PRELOAD=libjemalloc.so.2 MALLOC_CONF=narenas:2 node --max-semi-space-size=8 test/bench/bare-logger.cjs
 const { Worker } = require('node:worker_threads');
 
 const SETTLE_MS = 25_000;

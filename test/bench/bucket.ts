@@ -149,7 +149,7 @@ async function append(
 
 async function read({ api }: LoggerProcess, from: number, to: number): Promise<number> {
   const startMs = performance.now();
-  for (let offset = from; offset < to; ) {
+  for (let offset = from; offset < to;) {
     const response = await fetch(`${api}/api/v1/log?offset=${offset}&limit=10000`);
     const bytes = Buffer.from(await response.arrayBuffer());
     if (!response.ok) throw new Error(String(bytes));
@@ -173,7 +173,7 @@ async function search({ api }: LoggerProcess, query: string): Promise<Searched> 
   const startMs = performance.now();
   let readBytes = 0;
   let rows = 0;
-  for (let cursor = ''; ; ) {
+  for (let cursor = ''; ;) {
     const lines = (await (await fetch(`${api}/api/v1/search?${query}${cursor}`)).text()).trim().split('\n');
     const { end } = JSON.parse(lines.at(-1) as string);
     if (end === undefined || end.reason === 'error') throw new Error(`the search failed: ${lines.at(-1)}`);

@@ -73,7 +73,7 @@ async function appendAll(crowd: readonly Client[], seconds: number): Promise<num
   const endMs = performance.now() + seconds * 1000;
   await Promise.all(
     crowd.map(async ({ caller, payload, acknowledged }) => {
-      for (let nowMs = performance.now(); nowMs < endMs; ) {
+      for (let nowMs = performance.now(); nowMs < endMs;) {
         const { status, text } = await caller.post(payload.next());
         if (status !== 200) throw new Error(text);
         const afterMs = performance.now();

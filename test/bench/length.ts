@@ -107,7 +107,7 @@ async function readTimes(
 ): Promise<Quantiles> {
   const tookMs: number[] = [];
   const endMs = performance.now() + seconds * 1000;
-  for (let nowMs = performance.now(); nowMs < endMs; ) {
+  for (let nowMs = performance.now(); nowMs < endMs;) {
     const offset = offsetOf(tookMs.length);
     const { records } = await client.read({ offset, limit: READ_RECORDS });
     const afterMs = performance.now();

@@ -194,7 +194,7 @@ class Storm {
   }
 
   async settled(): Promise<void> {
-    for (const endMs = performance.now() + SETTLE_MS; this.#busy > 0 && performance.now() < endMs; )
+    for (const endMs = performance.now() + SETTLE_MS; this.#busy > 0 && performance.now() < endMs;)
       await sleep(50);
     for (const caller of this.#free) caller.end();
   }
@@ -207,7 +207,7 @@ async function compare(
 ): Promise<{ lost: number; twice: number }> {
   const seen = new Set<number>();
   let twice = 0;
-  for (let offset = 0, commit = 1; offset < commit; ) {
+  for (let offset = 0, commit = 1; offset < commit;) {
     const answer = await client.read({ offset });
     for (const { value } of answer.records) {
       const number = originOf(value, RUN, sizeBytes)?.number ?? -1;

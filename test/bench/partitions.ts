@@ -67,7 +67,7 @@ async function rates(count: number, options: PartitionsOptions): Promise<Rates> 
   const startMs = performance.now();
   let read = 0;
   for (const { partition, commit } of (await client.topic(reach.topic)).partitions ?? [])
-    for (let offset = 0; offset < commit; ) {
+    for (let offset = 0; offset < commit;) {
       const page = await client.read({ partition, offset, limit: READ_RECORDS });
       read += page.records.length;
       offset = page.next;

@@ -133,7 +133,7 @@ export function syncProbe(): { ratePerSecond: number; p50Ms: number; p99Ms: numb
   const bytes = Buffer.alloc(PROBE_BYTES);
   const tookMs: number[] = [];
   const endMs = performance.now() + PROBE_MS;
-  for (let nowMs = performance.now(); nowMs < endMs; ) {
+  for (let nowMs = performance.now(); nowMs < endMs;) {
     writeSync(file, bytes);
     fdatasyncSync(file);
     const afterMs = performance.now();

@@ -10,8 +10,8 @@ const product = dockerfile.slice(dockerfile.lastIndexOf('\nFROM '));
 
 describe('the image', () => {
   it('has no base image, and the same Node as the package in all stages', async () => {
-    const { optionalDependencies } = JSON.parse(await readFile('scripts/node/package.json', 'utf8'));
-    const [major] = /\d+/.exec(optionalDependencies.node) ?? [];
+    const { engines } = JSON.parse(await readFile('package.json', 'utf8'));
+    const [major] = /\d+/.exec(engines.node) ?? [];
     assert.match(product, /^FROM scratch AS product$/m);
     const others = [...dockerfile.matchAll(/^FROM (node\S+)/gm)].map(([, image]) => image);
     assert.deepEqual([...new Set(others)], [`node:${major}-slim`]);

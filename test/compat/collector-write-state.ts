@@ -1,5 +1,5 @@
 // Writes data/collector-by-0.11.0.tar.br: the log files and the state directory of a node whose collector was stopped while the loggers
-// were down. It takes two minutes, and must run while 0.11.0 is the last release: `npx node test/compat/collector-write-state.ts`.
+// were down. It takes two minutes, and must run while 0.11.0 is the last release: `node test/compat/collector-write-state.ts`.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';

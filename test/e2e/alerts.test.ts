@@ -73,7 +73,7 @@ async function loadAlertmanagerImage(): Promise<void> {
   });
   await writeFile(
     join(folder.path, 'Dockerfile'),
-    'FROM node:24-slim\nCOPY bin /usr/bin\nCOPY share /usr/share\nENTRYPOINT ["/usr/bin/alertmanager"]\n',
+    'FROM node:26-slim\nCOPY bin /usr/bin\nCOPY share /usr/share\nENTRYPOINT ["/usr/bin/alertmanager"]\n',
   );
   await loadImage(image, folder.path);
 }

@@ -54,7 +54,7 @@ async function uninstall(installed?: Installed): Promise<void> {
 /** Waits for new numbers of the producer and of a pod. Both are stored exactly once. */
 async function assertNumbersGoOn({ reader, shop }: Installed): Promise<void> {
   const stored = async () => {
-    for (const rows = []; ; ) {
+    for (const rows = []; ;) {
       const { status, text } = await reader.ask(`/api/v1/log?offset=${rows.length}&limit=${PAGE_RECORDS}`);
       assert.equal(status, 200, text);
       const page = text.split('\n').filter(Boolean);

@@ -85,7 +85,7 @@ describe('faults', { concurrency: false }, () => {
   });
 
   const strike = async (fault: Fault, { arena, views }: Installation): Promise<void> => {
-    for (let strikes = options.strikes; strikes > 0; ) {
+    for (let strikes = options.strikes; strikes > 0;) {
       number += 1;
       const results = await runFault(arena, fault, {
         name: `${prefix}-${number}`,

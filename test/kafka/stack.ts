@@ -107,7 +107,7 @@ export class KafkaStack {
   /** The values of all records. Call it when nobody appends: it reads on until there is no record left. */
   async values(): Promise<string[]> {
     const values: string[] = [];
-    for (let offset: number | 'earliest' = 'earliest'; ; ) {
+    for (let offset: number | 'earliest' = 'earliest'; ;) {
       const signal = AbortSignal.timeout(CALL_TIMEOUT_MS);
       const { records, next } = await this.#client.read({ offset, linearizable: true, signal });
       if (records.length === 0) return values;

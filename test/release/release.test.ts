@@ -235,7 +235,7 @@ async function loadVmalertImage(directory: string): Promise<void> {
   await cp(await findVmalert(), join(directory, 'vmalert'), { dereference: true });
   await writeFile(
     join(directory, 'Dockerfile'),
-    'FROM node:24-slim\nCOPY vmalert /\nENTRYPOINT ["/vmalert"]\n',
+    'FROM node:26-slim\nCOPY vmalert /\nENTRYPOINT ["/vmalert"]\n',
   );
   await loadImage(VMALERT.image, directory);
 }

@@ -139,7 +139,7 @@ test('a remote node sends each line once and in order through faults', async (t)
     answer.ok ? (await answer.text()).split('\n').flatMap((row) => (row ? JSON.parse(row) : [])) : [];
   async function assertStored(): Promise<void> {
     const isWhole = async (): Promise<boolean> => {
-      for (let isFull = true; isFull; ) {
+      for (let isFull = true; isFull;) {
         const rows = await rowsOf(
           await ask(`/api/v1/topics/${TOPIC}/log?offset=${stored.length}&limit=5000`),
         );

@@ -13,7 +13,7 @@ function play(losesFiles: boolean) {
       for (const [name, count] of Object.entries(playStory(seed, { losesFiles }))) sums[name] += count;
     } catch (cause) {
       throw new Error(
-        `replay with: SEED=${seed + 1} STORIES=1 npx node --test test/simulation/collector.test.ts`,
+        `replay with: SEED=${seed + 1} STORIES=1 node --test test/simulation/collector.test.ts`,
         { cause },
       );
     }

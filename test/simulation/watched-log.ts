@@ -216,7 +216,7 @@ const READ_BYTES = 1 << 20;
 /** The contents of a log that was just opened. */
 export async function readAll(log: Log): Promise<Batch[]> {
   const found: Batch[] = [];
-  for (let at = log.first; at < log.end; ) {
+  for (let at = log.first; at < log.end;) {
     const buffers = await log.read(at, { maxBytes: READ_BYTES, below: log.end });
     if (buffers.length === 0) throw new Error(`the log has nothing at ${at}, its end is ${log.end}`);
     for (const buffer of buffers) found.push(...describe(buffer));

@@ -75,7 +75,7 @@ async function loadPrometheusImage(): Promise<void> {
   await cp(await findPromtool(), join(folder.path, 'promtool'), { dereference: true });
   await writeFile(
     join(folder.path, 'Dockerfile'),
-    'FROM node:24-slim\nCOPY conda/bin/prometheus promtool wget /usr/local/bin/\nENTRYPOINT ["prometheus"]\n',
+    'FROM node:26-slim\nCOPY conda/bin/prometheus promtool wget /usr/local/bin/\nENTRYPOINT ["prometheus"]\n',
   );
   await loadImage(image, folder.path);
 }
@@ -84,7 +84,7 @@ async function loadPrometheusImage(): Promise<void> {
 async function loadEchoImage(): Promise<void> {
   const [image] = /busybox:\S+/.exec(page);
   await using folder = await mkdtempDisposable(join(tmpdir(), 'distributed-logger-image-'));
-  await writeFile(join(folder.path, 'Dockerfile'), 'FROM node:24-slim\nCMD ["sh"]\n');
+  await writeFile(join(folder.path, 'Dockerfile'), 'FROM node:26-slim\nCMD ["sh"]\n');
   await loadImage(image, folder.path);
 }
 

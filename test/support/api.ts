@@ -268,7 +268,7 @@ export class RawClient {
   /** The responses received so far, in the form that `send` returns. Each must have a Content-Length. */
   get answers(): Answer[] {
     const answers: Answer[] = [];
-    for (let rest = this.text; rest.includes('\r\n\r\n'); ) {
+    for (let rest = this.text; rest.includes('\r\n\r\n');) {
       const end = rest.indexOf('\r\n\r\n');
       const [line, ...fields] = rest.slice(0, end).split('\r\n');
       const headers = Object.fromEntries(

@@ -49,7 +49,7 @@ export function randomLines(random: Random, count: number): CollectedLine[] {
 /** In requests of 30 lines, from offset 0. */
 export function storedLines(lines: readonly CollectedLine[], takesLines = true): Buffer[] {
   const batches: Buffer[] = [];
-  for (let offset = 0; offset < lines.length; )
+  for (let offset = 0; offset < lines.length;)
     for (const batch of collectedBatches(lines.slice(offset, offset + 30), takesLines)) {
       stampTime(batch, NOON_MS + 10 * offset, 3);
       stampBatch(batch, offset, 1 + Math.floor(offset / 100));

@@ -69,7 +69,7 @@ export async function keptLog(settings = {}, { sizes = {}, ...options } = {}) {
     /** What a reader finds, as `offset key`. */
     async found(number = 0): Promise<string[]> {
       const found: string[] = [];
-      for (let from = partition(number).first; from < log.tables.commitOf(number); ) {
+      for (let from = partition(number).first; from < log.tables.commitOf(number);) {
         const batches = await partition(number).read(from, { maxBytes: 1, below: log.end });
         for (const { offset, key, value } of recordsOf(batches, from)) {
           found.push(`${offset} ${value === null ? '-' : ''}${key}`);

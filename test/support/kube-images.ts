@@ -37,7 +37,7 @@ export async function loadCollectorImage(lab: string): Promise<void> {
 export async function loadGuardImage(): Promise<void> {
   const [image] = /node:\S+/.exec(await readFile('k8s/monitoring/prometheus.yaml', 'utf8'));
   await using folder = await mkdtempDisposable(join(tmpdir(), 'distributed-logger-image-'));
-  await writeFile(join(folder.path, 'Dockerfile'), 'FROM node:24-slim\nUSER 472\n');
+  await writeFile(join(folder.path, 'Dockerfile'), 'FROM node:26-slim\nUSER 472\n');
   await loadImage(image, folder.path);
 }
 

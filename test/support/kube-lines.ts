@@ -233,7 +233,7 @@ export class Lines {
   }
 
   async #read(logger: string): Promise<void> {
-    for (let isFull = true; isFull; ) {
+    for (let isFull = true; isFull;) {
       const path = `/api/v1/topics/${this.#parent}.${this.#namespace.name}/log?offset=${this.#offset}&limit=${PAGE_RECORDS}`;
       const rows = (await this.#stack.ask(logger, path)).split('\n').filter(Boolean);
       for (const row of rows) {

@@ -90,7 +90,7 @@ export function appendMany(log: Log, count: number, sizeBytes = 10): Buffer[] {
 export async function readAll(log: Log, from = log.first): Promise<Buffer> {
   const parts: Buffer[] = [];
   let bytes = 0;
-  for (let offset = from; offset < log.end; ) {
+  for (let offset = from; offset < log.end;) {
     const read = await log.read(offset, { maxBytes: 4096, below: log.end });
     for (const buffer of read) {
       parts.push(buffer);

@@ -77,7 +77,7 @@ export function checkPattern([source, text]: [string, string]): void {
   const group = (index: number) => (index <= matcher.groupCount() ? (matcher.group(index) ?? '') : '');
   let expected = '';
   let lastEnd = -1;
-  for (let at = 0; at <= text.length && matcher.find(at); ) {
+  for (let at = 0; at <= text.length && matcher.find(at);) {
     const end = matcher.end();
     if (end > lastEnd)
       expected += `${text.slice(Math.max(0, lastEnd), matcher.start())}<${group(0)}|${group(1)}|${group(2)}>`;

@@ -137,7 +137,7 @@ function torn(change: FileChange, random: () => number): FileChange[] {
 function scattered(change: FileChange, random: () => number): FileChange[] {
   if (change.kind !== 'write') return random() < 0.5 ? [change] : [];
   const sectors: FileChange[] = [];
-  for (let from = 0; from < change.bytes.length; ) {
+  for (let from = 0; from < change.bytes.length;) {
     const to = Math.min(change.bytes.length, from + SECTOR_BYTES - ((change.at + from) % SECTOR_BYTES));
     if (random() < 0.5)
       sectors.push({ kind: 'write', at: change.at + from, bytes: change.bytes.subarray(from, to) });

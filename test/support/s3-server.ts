@@ -129,7 +129,7 @@ export class S3Server extends Child {
   async keys(url: string): Promise<string[]> {
     const Prefix = `${url.slice(`s3://${BUCKET}/`.length)}/`;
     const keys: string[] = [];
-    for (let ContinuationToken: string | undefined; ; ) {
+    for (let ContinuationToken: string | undefined; ;) {
       const page = await this.client.send(
         new ListObjectsV2Command({ Bucket: BUCKET, Prefix, ContinuationToken }),
       );

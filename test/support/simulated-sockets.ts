@@ -186,7 +186,7 @@ export class Container {
   }
 
   async pass(ms: number, onStep?: () => void): Promise<void> {
-    for (const endMs = this.nowMs + ms; this.nowMs < endMs; ) {
+    for (const endMs = this.nowMs + ms; this.nowMs < endMs;) {
       await new Promise((resolve) => process.nextTick(resolve));
       onStep?.();
       this.peakBytes = Math.max(this.peakBytes, this.residentBytes + this.queuedBytes);

@@ -79,7 +79,7 @@ export function topicFinder(
     const topic = await topics.route(parent, namespace);
     if (isKnown || topic === parent) return topic;
     await inTurns(read(note));
-    for (const left = [...all]; left.length > 0; )
+    for (const left = [...all]; left.length > 0;)
       await Promise.all(left.splice(0, CREATED_AT_ONCE).map((one) => topics.route(parent, one)));
     return topic;
   };

@@ -68,7 +68,7 @@ function* splitLines(text: Buffer, add: Add): Steps<void> {
   let lf = -1;
   let cr = -1;
   let stepEnd = STEP_BYTES;
-  for (let from = 0; from < text.length; ) {
+  for (let from = 0; from < text.length;) {
     if (lf < from) lf = find(LF, from);
     if (cr < from) cr = find(CR, from);
     const end = Math.min(lf, cr);

@@ -184,7 +184,7 @@ async function sendHits(
     if (typeof record === 'string') unsent += frame.before() + record + end;
     else {
       const batches = [Buffer.from(record.buffer, record.byteOffset, record.length)];
-      for (let at: Position = { offset, inRow: null }; at.offset === offset; ) {
+      for (let at: Position = { offset, inRow: null }; at.offset === offset;) {
         if (unsent.length >= chunkBytes && !(await flush())) return false;
         const { bytes, next } = chunkOf(batches, at, offset + 1, { prefixOf: frame.before, end }, chunkBytes);
         unsent += bytes.toString('latin1');

@@ -309,7 +309,7 @@ export class SearchRun implements Disposable {
   async *aggregatedHits(signal = new AbortController().signal): AsyncGenerator<Hit, void> {
     const open = this.#open as OpenSearch;
     this.cutAfterRows = undefined;
-    for (let rows = 0; ; ) {
+    for (let rows = 0; ;) {
       const hits = signal.aborted ? null : await unlessAborted(open.aggregatedHits(), signal);
       if (hits === null) this.cutAfterRows = rows;
       if (hits === null || hits.length === 0) return;

@@ -218,7 +218,7 @@ function exportTopic({ invocation, terminal }: CommandContext<ExportOptions>, so
     reader.remember(url, backup);
     for (const { id, start, end, partition: index } of chosen(backup.partitions, topic?.at(-1), partition)) {
       const format = { ...LINES, end: `,"partition":${index}${LINES.end}` };
-      for (let offset = start; offset < end; ) {
+      for (let offset = start; offset < end;) {
         const stored = await reader.read(
           { url, backup: backup.key },
           id,

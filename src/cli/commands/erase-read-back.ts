@@ -82,7 +82,7 @@ async function* recordsAt(
 ): AsyncGenerator<ReadRecord> {
   const wanted = new Set(run);
   const last = run.at(-1) as number;
-  for (let offset = run[0] as number; offset <= last; )
+  for (let offset = run[0] as number; offset <= last;)
     try {
       const read = { offset, limit: last + 1 - offset, linearizable: true, signal: deadlineOf(context) };
       const { records, next } = await client.read(read);

@@ -12,7 +12,7 @@ export async function finished(context: CommandContext, begun: ErasureState): Pr
   const { client, invocation, terminal } = context;
   let state = begun;
   const seen = new Set<string>();
-  for (let shown = '', leftMs = RETURN_MS; ; ) {
+  for (let shown = '', leftMs = RETURN_MS; ;) {
     const { pending, remaining } = state;
     for (const name of pending) seen.add(name);
     const gone = [...seen].filter((name) => remaining.some((copy) => copy.startsWith(`${name} is down`)));

@@ -275,7 +275,7 @@ async function startOfMatches(
   let start = end;
   let missing = count;
   let span = READ_RECORDS;
-  for (let below = end; below > first; ) {
+  for (let below = end; below > first;) {
     const from = Math.max(first, below - span);
     const found: number[] = [];
     // Compaction can leave gaps of millions.

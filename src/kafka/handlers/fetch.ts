@@ -140,7 +140,7 @@ async function read(
   const watch = new CommitWatch<Readable>();
   context.idle?.onDue(() => watch.interrupt());
   try {
-    for (let due = partitions; ; ) {
+    for (let due = partitions; ;) {
       // A reader that is catching up never waits for records, so it would block the event loop.
       if (loopShare.spent()) await loopShare.turn();
       const behind = await filterInTurns(due, isBehind);

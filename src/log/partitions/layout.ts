@@ -98,7 +98,7 @@ export class Layout implements LogLayout {
     if (found === null) return 0;
     const { run, bytesBefore } = found;
     let low = run.logOffset;
-    for (let high = run.logOffset + run.count; high - low > 1; ) {
+    for (let high = run.logOffset + run.count; high - low > 1;) {
       const middle = Math.floor((low + high) / 2);
       const { position } = await this.#parts.reader.find(middle);
       if (bytesBefore + position - run.position <= byte) low = middle;

@@ -69,7 +69,7 @@ export class PartitionReader {
     const holder = binarySearch(packs.length, (at) => (packs[at] as Pack).to > offset);
     let from = offset;
     // Compaction may have left nothing of the rest of a pack. It never removes the last record of a partition.
-    for (let at = holder; from < packedBelow; ) {
+    for (let at = holder; from < packedBelow;) {
       const pack = packs[at];
       const isPacked = pack !== undefined && pack.from <= from;
       const span = { from, to: isPacked ? pack.to : (pack?.from ?? packedBelow) };

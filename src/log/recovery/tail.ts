@@ -45,7 +45,7 @@ export async function examineTail(
   const sizeBytes = await sizeWithoutZeros(reader, start.position);
   const dataEnd = start.position + sizeBytes;
   let at = start;
-  for (let bad = 0; at.position < dataEnd; ) {
+  for (let bad = 0; at.position < dataEnd;) {
     const place = { baseOffset: at.offset, epoch: epochAt(epochs, at.offset) };
     const bytes = await wholeBatch(reader, at.position);
     const header = batchProblem(bytes) === null ? headerAt(bytes, place) : null;

@@ -207,7 +207,7 @@ export class LogReader {
 
   /** Starts over if records were removed meanwhile; errors during such a read are ignored. */
   async attempt<T>(read: () => Promise<T>): Promise<T> {
-    for (let truncations = 0; ; ) {
+    for (let truncations = 0; ;) {
       const { version, first } = this.#content;
       try {
         const result = await read();
@@ -293,7 +293,7 @@ async function walkToTime(
 ): Promise<number | null> {
   let position = 0;
   let high = index?.length ?? 0;
-  for (let low = 0; index && low < high; ) {
+  for (let low = 0; index && low < high;) {
     const middle = (low + high) >>> 1;
     const at = index.positionAt(middle);
     if (at >= reader.limit || (await reader.header(at)).maxTimestampMs >= timestampMs) {

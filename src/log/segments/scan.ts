@@ -88,7 +88,7 @@ export async function nextWholeBatch(
   position: number,
   offset: number,
 ): Promise<{ position: number; offset: number } | null> {
-  for (let at = position + 1; reader.limit - at > HEADER_SIZE_BYTES; ) {
+  for (let at = position + 1; reader.limit - at > HEADER_SIZE_BYTES;) {
     const chunk = await reader.bytes(at, Math.min(SCAN_CHUNK_BYTES, reader.limit - at));
     const last = chunk.length - HEADER_SIZE_BYTES;
     if (last < 0) return null;
@@ -105,7 +105,7 @@ export async function nextWholeBatch(
 /** The number of bytes after `position`, not counting zeros at the end of the file. */
 export async function sizeWithoutZeros(reader: ChunkReader, position: number): Promise<number> {
   let size = 0;
-  for (let at = position; at < reader.limit; ) {
+  for (let at = position; at < reader.limit;) {
     const chunk = await reader.bytes(at, Math.min(SCAN_CHUNK_BYTES, reader.limit - at));
     if (chunk.length === 0) break;
     const last = chunk.findLastIndex((byte) => byte !== 0);

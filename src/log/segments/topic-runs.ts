@@ -154,7 +154,7 @@ export class TopicRuns {
     if (bytes === null || bytes.length < headBytes + 8 || readLong(bytes, headBytes) !== sizeBytes)
       return null;
     const runs = new TopicRuns();
-    for (let at = headBytes + 8; at < bytes.length; ) {
+    for (let at = headBytes + 8; at < bytes.length;) {
       const topic = bytes.readUInt32BE(at);
       const end = at + TOPIC_BYTES + bytes.readUInt32BE(at + 4) * RUN_BYTES;
       let offset = readLong(bytes, at + 8);

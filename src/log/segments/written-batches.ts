@@ -255,7 +255,7 @@ export class WrittenBatches {
 
   /** Copies batches to `into`. Neighbours in the ring share one copy. */
   #copy(from: number, to: number, into: Buffer[]): void {
-    for (let number = from; number < to; ) {
+    for (let number = from; number < to;) {
       const large = this.#columns.large[this.#columns.slot(number)];
       if (large !== undefined) {
         into.push(large);

@@ -33,7 +33,7 @@ export function copiesFrom(calls: PeerCalls, others: () => readonly string[]): C
 
 async function fetchCopy(calls: PeerCalls, id: string, wanted: Wanted): Promise<Buffer | null> {
   const parts: Buffer[] = [];
-  for (let from = 0; from < COPY_MAX_BYTES; ) {
+  for (let from = 0; from < COPY_MAX_BYTES;) {
     const reply = await calls.call(id, 'read-copy', { ...wanted, from });
     if (reply === null) return null;
     const part = Buffer.from(reply.base64, 'base64');

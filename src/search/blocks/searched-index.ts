@@ -50,7 +50,7 @@ export class SearchedIndex {
 
   /** Cuts the offsets at the edges of blocks and gaps. The last comes first. */
   *piecesOf({ from: low, to: high }: Span): Generator<Span & { readonly block: Block | null }> {
-    for (let to = high; to > low; ) {
+    for (let to = high; to > low;) {
       const block = this.blockAt(to - 1);
       const from = Math.max(low, (block ?? this.gapAt(to - 1)).from);
       yield { from, to, block };

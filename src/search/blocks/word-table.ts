@@ -186,7 +186,7 @@ function writeBucket(
   { range, stepBits, width, listedMax }: Record<'range' | 'stepBits' | 'width' | 'listedMax', number>,
 ): void {
   bits.add(width, WIDTH_BITS);
-  for (let at = 0, last = first, { length } = keys; at < length; ) {
+  for (let at = 0, last = first, { length } = keys; at < length;) {
     const word = scaled(keys[at] as number, range);
     let count = 0;
     let parts = 0;

@@ -23,7 +23,7 @@ export function entriesWith(wanted: Wanted, page: DictionaryPage, entries: numbe
   if (pattern === null) return entriesWithPhrase(wanted.text, page, entries);
   const { bytes, latin1 } = page;
   let marks: Uint8Array | null = null;
-  for (pattern.lastIndex = 0; pattern.test(latin1); ) {
+  for (pattern.lastIndex = 0; pattern.test(latin1);) {
     const end = pattern.lastIndex;
     const neighbours =
       (ASCII_LETTERS[bytes[end - wanted.text.length - 1] ?? 0] as number) |
@@ -43,7 +43,7 @@ export function markWord(word: Word, page: DictionaryPage, verdicts: Uint8Array)
   const { bytes, latin1 } = page;
   const isBeyondAscii = (byte: number): boolean => byte >= 0x80 && byte !== END;
   let entry = 0;
-  for (pattern.lastIndex = 0; pattern.test(latin1); ) {
+  for (pattern.lastIndex = 0; pattern.test(latin1);) {
     const end = pattern.lastIndex;
     const before = bytes[end - word.text.length - 1] ?? END;
     const after = bytes[end] as number;

@@ -43,7 +43,7 @@ function countKept(text: string, from: number, to: number): number {
 
 function slotsOf(bytes: Buffer, isPhrase: boolean): Slot[] {
   const slots: Slot[] = [];
-  for (const cursor = new WordCursor(); cursor.find(bytes, cursor.end, bytes.length); ) {
+  for (const cursor = new WordCursor(); cursor.find(bytes, cursor.end, bytes.length);) {
     const { start: from, end: to, hasDigit } = cursor;
     const opensLeft = !isPhrase && from === 0;
     const opensRight = !isPhrase && to === bytes.length;
@@ -160,7 +160,7 @@ export class Literal {
   /** Calls `take` for each entry that the pattern matches. It is several times as fast as `find`. */
   findRoughly(pattern: RegExp, page: DictionaryPage, take: (entry: number) => void): void {
     let entry = 0;
-    for (pattern.lastIndex = 0; pattern.test(page.latin1); ) {
+    for (pattern.lastIndex = 0; pattern.test(page.latin1);) {
       const { starts } = page;
       while ((starts[entry + 1] as number) < pattern.lastIndex) entry += 1;
       take(entry);
@@ -177,7 +177,7 @@ export class Literal {
   ): void {
     const { latin1 } = page;
     pattern.lastIndex = 0;
-    for (let found = pattern.exec(latin1); found !== null; ) {
+    for (let found = pattern.exec(latin1); found !== null;) {
       const entry = page.entryAt(found.index);
       const from = page.starts[entry] as number;
       const to = page.starts[entry + 1] as number;

@@ -49,7 +49,7 @@ export interface ArchiverParts {
 
 /** The last offsets of a span that are in none of the lists. */
 function lastGapOf({ from: first, to: end }: Span, lists: readonly SpanList<Span>[]): Span | null {
-  for (let to = end; to > first; ) {
+  for (let to = end; to > first;) {
     const from = Math.min(...lists.map((list) => list.at(to - 1)?.from ?? to));
     if (from === to) return { from: Math.max(first, ...lists.map((list) => list.gapAt(to - 1).from)), to };
     to = from;
@@ -125,7 +125,7 @@ export class Archiver {
   }
 
   async #work(): Promise<void> {
-    for (let update: IndexUpdate | null = null; update !== this.#latest; ) {
+    for (let update: IndexUpdate | null = null; update !== this.#latest;) {
       update = this.#latest as IndexUpdate;
       if (performance.now() >= this.#notBeforeMs) await this.#pass(update, update.archive as ArchivePlace);
     }
@@ -166,7 +166,7 @@ export class Archiver {
     // Objects that no listing shows would be uploaded again and again.
     if (!this.#parts.archive.isComplete) return this.#pause();
     await severalAtOnce(update.partitions, (partition) => this.#upload(partition, place));
-    for (let gaps = this.#gapsIn(wantedIn(update)); gaps.length > 0; ) {
+    for (let gaps = this.#gapsIn(wantedIn(update)); gaps.length > 0;) {
       await severalAtOnce(gaps.filter(isSmall), (gap) => this.#fill(gap, place));
       for (const gap of gaps) if (!isSmall(gap)) await this.#fill(gap, place);
       if (update !== this.#latest) return;
@@ -317,7 +317,7 @@ export class Archiver {
   async #cover(partition: PartitionState, object: Archived, place: ArchivePlace): Promise<boolean> {
     const { archive, indexes, rebuilding } = this.#parts;
     const name = nameOf(partition);
-    for (let former: Span | null = null; ; ) {
+    for (let former: Span | null = null; ;) {
       const current = archive.lists.get(name)?.current;
       const gap = current ? lastGapOf(keptOf(object, partition.first), [current]) : null;
       if (gap === null) return true;

@@ -58,7 +58,7 @@ function dottedEnd(bytes: Uint8Array, from: number, to: number): number {
   let at = from;
   let dots = 0;
   for (; at + 1 < to && bytes[at] === DOT && isDigit(bytes[at + 1] as number); dots += 1)
-    for (at += 2; at < to && isDigit(bytes[at] as number); ) at += 1;
+    for (at += 2; at < to && isDigit(bytes[at] as number);) at += 1;
   return dots >= 2 ? at : 0;
 }
 
@@ -118,7 +118,7 @@ export class BlockTerms {
     let size = 0;
     let dottedTo = 0;
     replaced.count = 0;
-    for (let at = from; ; ) {
+    for (let at = from; ;) {
       const gap = at;
       at = copyToDigit(view, at, to, size);
       size += at - gap;
@@ -174,7 +174,7 @@ export class BlockTerms {
     cursor.start = start;
     cursor.end = end;
     cursor.hash = hash;
-    if (!isAscii) for (let at = from; cursor.find(bytes, at, to) && !cursor.hasDigit; ) at = cursor.end;
+    if (!isAscii) for (let at = from; cursor.find(bytes, at, to) && !cursor.hasDigit;) at = cursor.end;
     this.words.add(cursor.hash, this.parts[row] as number);
     if (others > 0 || !isAscii) this.placeholderTrigrams.add(bytes, cursor.start, cursor.end);
     return isAscii && others < 2 ? PLACEHOLDERS.id : placeholderOf(bytes, cursor.start, cursor.end);

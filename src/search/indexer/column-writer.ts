@@ -346,7 +346,7 @@ export class ColumnWriter {
     const finals = new Uint16Array(this.size).fill(OVERFLOW);
     const pages: PageLayout[] = [];
     const text = new ByteView(Buffer.allocUnsafe(Math.min(sizeBytes + count, pageBytes + VALUE_BYTES_MAX)));
-    for (let at = 0; at < count; ) {
+    for (let at = 0; at < count;) {
       const first = at;
       const number = this.#terms.pages++;
       let size = 0;

@@ -107,7 +107,7 @@ export class Dictionary {
     const depth = this.#commonBytes(order, run);
     for (let at = from; at < to; at += 1) keys[at] = this.#keyOf(order[at] as number, depth);
     sortKeys(keys, from, to);
-    for (let at = from; at < to; ) {
+    for (let at = from; at < to;) {
       const first = at;
       const base = KEY_ENTRIES * Math.floor((keys[at] as number) / KEY_ENTRIES);
       for (; at < to && (keys[at] as number) - base < KEY_ENTRIES; at += 1)

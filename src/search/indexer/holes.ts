@@ -38,7 +38,7 @@ function scalarEnd(view: DataView, from: number, to: number): number {
   }
   for (const word of KEYWORDS) {
     const end = Math.min(to, from + word.length);
-    for (at = from; at < end && view.getUint8(at) === word.charCodeAt(at - from); ) at += 1;
+    for (at = from; at < end && view.getUint8(at) === word.charCodeAt(at - from);) at += 1;
     if (at - from === word.length) return at;
   }
   return from;

@@ -109,7 +109,7 @@ export class Indexer {
   }
 
   async #work(): Promise<void> {
-    for (let update: IndexUpdate | null = null; update !== this.#latest; ) {
+    for (let update: IndexUpdate | null = null; update !== this.#latest;) {
       update = this.#latest as IndexUpdate;
       const pass = await this.#begin(this.#waiting.splice(0));
       const lag = (): number => pass.served.reduce((sum, one) => sum + lagOf(one), 0);

@@ -50,7 +50,7 @@ const capacityOf = ({ from, to, fill }: Block): number => (to - from) / fill;
 /** The small blocks that end at `offset`, as far as they fit into one. The oldest comes first. */
 function runBefore(indexed: Indexed, offset: number): Block[] {
   const run: Block[] = [];
-  for (let fill = 0; ; ) {
+  for (let fill = 0; ;) {
     const block = indexed.index.list.at((run[0]?.from ?? offset) - 1);
     fill += block?.fill ?? 0;
     if (block === null || block.isFinal || block.from < lowOf(indexed) || fill > 1) return run;

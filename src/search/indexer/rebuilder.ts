@@ -79,7 +79,7 @@ export class Rebuilder {
   }
 
   async #work(): Promise<void> {
-    for (let update: IndexUpdate | null = null; update !== this.#latest; ) {
+    for (let update: IndexUpdate | null = null; update !== this.#latest;) {
       update = this.#latest as IndexUpdate;
       for (const outdated of this.#dueIn(update)) {
         // After a failure, the next block probably fails too. So it waits for the next update.
@@ -148,7 +148,7 @@ export class Rebuilder {
     const reader = new PartitionReader(read, partition);
     const built: { head: Head; bytes: Buffer }[] = [];
     // With more columns, the records may need a second block.
-    for (let from = Math.max(block.from, partition.first); from < block.to; ) {
+    for (let from = Math.max(block.from, partition.first); from < block.to;) {
       const plan = { from, to: block.to, joined: [], isFinal: block.isFinal === 1 };
       const one = await buildBlock(partition, reader, plan, sizes);
       built.push(one);

@@ -87,7 +87,7 @@ function find(root: readonly Node[], { view }: ByteView, from: number, to: numbe
   let nodes = root;
   let at = from;
   let bounds = 0;
-  for (let tried = 0; tried < nodes.length; ) {
+  for (let tried = 0; tried < nodes.length;) {
     const node = nodes[tried++] as Node;
     const start = at + node.text.length;
     if (start > to || !areSame(node.view, 0, view, at, start - at)) continue;

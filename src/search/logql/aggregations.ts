@@ -65,7 +65,7 @@ function ranking(sign: number, most: number, held: Holding): Group {
       for (const [step, value] of points) {
         const best = bySteps.get(step) ?? [];
         let place = 0;
-        for (let end = best.length; place < end; ) {
+        for (let end = best.length; place < end;) {
           const middle = (place + end) >> 1;
           if (isBefore(series, value, best[middle] as Ranked, step)) end = middle;
           else place = middle + 1;

@@ -61,7 +61,7 @@ const isScalar = (metric: Metric): boolean =>
 function metricOf(tokens: Tokens, level = 0): Metric {
   const operators = PRECEDENCE[level];
   if (operators === undefined) return operandOf(tokens);
-  for (let left = metricOf(tokens, level + 1); ; ) {
+  for (let left = metricOf(tokens, level + 1); ;) {
     const { position } = tokens.peek();
     const operator = tokens.take(...operators);
     if (operator === null) return left;

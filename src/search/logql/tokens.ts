@@ -76,7 +76,7 @@ export class Tokens {
   constructor(text: string) {
     if (text.length > LOGQL_MAX.chars)
       throw refusal(LOGQL_MAX.chars, `a query may have at most ${LOGQL_MAX.chars} characters`);
-    for (let at = 0; ; ) {
+    for (let at = 0; ;) {
       SPACE.lastIndex = at;
       SPACE.test(text);
       if (SPACE.lastIndex === text.length) break;

@@ -11,7 +11,7 @@ const idle: ColumnTable[] = [];
 const IDLE_MAX = 3;
 
 export class ColumnTable implements Table {
-  readonly sieves = new WeakMap();
+  readonly sieves: NonNullable<Table['sieves']> = new WeakMap();
   readonly #merged: Buffer;
   readonly #columns: Columns;
   readonly #pages: (RecordPage | undefined)[];

@@ -79,7 +79,7 @@ export class RecordPage {
 
   #find(wanted: Buffer): Uint8Array {
     const marks = new Uint8Array(this.#cells);
-    for (let cell = 0, at = this.bytes.indexOf(wanted); at >= 0; ) {
+    for (let cell = 0, at = this.bytes.indexOf(wanted); at >= 0;) {
       while (this.startOf(cell + 1) <= at) cell += 1;
       const from = this.#values.valueFrom(cell);
       if (at >= from && at + wanted.length <= this.#values.valueTo(cell)) marks[cell] = 1;
@@ -104,7 +104,7 @@ export class RecordPage {
     const [from, to] = [index, index + 1].map((edge) =>
       binarySearch(this.#cells, (cell) => this.startOf(cell) >= edge * PIECE_BYTES),
     ) as [number, number];
-    const piece = { from, to, hiding: null, marks: new WeakMap() };
+    const piece: Piece = { from, to, hiding: null, marks: new WeakMap() };
     this.#pieces[index] = piece;
     return piece;
   }
@@ -119,11 +119,11 @@ export class RecordPage {
       hiding.push(found);
       return this.startOf(found + 1) - start;
     };
-    for (let at = text.indexOf('\\u00'); at >= 0; ) {
+    for (let at = text.indexOf('\\u00'); at >= 0;) {
       HIDING_ESCAPE.lastIndex = at;
       at = text.indexOf('\\u00', HIDING_ESCAPE.test(text) ? hide(at) : at + 1);
     }
-    for (let at = text.indexOf('\u001b['); at >= 0; ) at = text.indexOf('\u001b[', hide(at));
+    for (let at = text.indexOf('\u001b['); at >= 0;) at = text.indexOf('\u001b[', hide(at));
     return hiding;
   }
 
@@ -134,7 +134,7 @@ export class RecordPage {
     piece.hiding ??= this.#hidingIn(start, to);
     for (const cell of piece.hiding) marks[cell - piece.from] = 1;
     const find = searchOf(needle.text, false)(this.bytes, start, to);
-    for (let cell = piece.from, at = find(start); at >= 0; ) {
+    for (let cell = piece.from, at = find(start); at >= 0;) {
       const end = at + needle.text.length;
       while (this.startOf(cell + 1) < end) cell += 1;
       const continues = endsWord && isAlphanumeric(this.bytes[end] ?? 0) && this.#isInValue(cell, end);

@@ -113,7 +113,7 @@ export class TimeSearch implements Collector {
 
   async next(isOver: () => boolean, isLate: boolean): Promise<Omit<Slice, 'readBytes'>> {
     const hits = this.#release(isLate);
-    for (let sizeBytes = sizeOfAll(hits); !this.#isDone && !isLate; ) {
+    for (let sizeBytes = sizeOfAll(hits); !this.#isDone && !isLate;) {
       if (hits.length > 0 && (sizeBytes >= SLICE_BYTES || !this.#isNextQuick)) break;
       await this.#step(isOver);
       const released = this.#release(false);
@@ -346,7 +346,7 @@ export class TimeSearch implements Collector {
     const count = all ? this.#kept.length : this.#countKeptBefore(this.#isHurried ? next?.boundMs : sureMs);
     const hits: Hit[] = [];
     // No slice follows a late one.
-    for (let room = all ? WAITING_BYTES_MAX : RELEASED_BYTES_MAX; hits.length < count && room > 0; ) {
+    for (let room = all ? WAITING_BYTES_MAX : RELEASED_BYTES_MAX; hits.length < count && room > 0;) {
       const hit = (this.#kept[hits.length] as Match).hit.make();
       hits.push(hit);
       room -= sizeOf(hit);

@@ -80,7 +80,7 @@ export class Candidates {
     const { block } = this;
     const low = Math.max(0, from - block.from);
     const high = Math.min(block.rows, to - block.from);
-    for (let row = isBackward ? high - 1 : low; row >= low && row < high; ) {
+    for (let row = isBackward ? high - 1 : low; row >= low && row < high;) {
       const word = this.#bits[row >>> 5] as number;
       if ((word >>> (row & 31)) & 1) return block.from + row;
       if (word !== 0) row += isBackward ? -1 : 1;
@@ -92,14 +92,14 @@ export class Candidates {
   /** The next wanted offsets in [from, to), in at most `most` runs. A run has no long gap, and all together cover at most `offsets`. */
   runs({ from, to }: Span, isBackward: boolean, most: number, offsets: number, gapOffsets: number): Span[] {
     const runs: Span[] = [];
-    for (let left = offsets; runs.length < most && left > 0; ) {
+    for (let left = offsets; runs.length < most && left > 0;) {
       const first = this.firstIn(from, to, isBackward);
       if (first === null) break;
       const [low, high] = isBackward
         ? [Math.max(from, first + 1 - left), to]
         : [from, Math.min(to, first + left)];
       let last = first;
-      for (let next: number | null = first; next !== null; ) {
+      for (let next: number | null = first; next !== null;) {
         last = next;
         next = isBackward
           ? this.firstIn(Math.max(low, last - gapOffsets), last, false)
@@ -118,7 +118,7 @@ export class Candidates {
 /** The indexes of the wanted records in a span of their batch, ascending. Without an index, all are wanted. */
 export function recordIndexesIn(records: Records, { from, to }: Span, wanted: Candidates | null): number[] {
   const recordIndexes: number[] = [];
-  for (let recordIndex = records.recordIndexOf(from), end = records.recordIndexOf(to); recordIndex < end; ) {
+  for (let recordIndex = records.recordIndexOf(from), end = records.recordIndexOf(to); recordIndex < end;) {
     const offset = records.offsetAt(recordIndex);
     if (wanted === null || wanted.has(offset)) recordIndexes.push(recordIndex++);
     else {

@@ -32,7 +32,7 @@ export class Slots {
     const placeOf: BucketOf = (timeMs) =>
       timeMs < sinceMs ? BEFORE : timeMs >= untilMs ? AFTER : bucketOf(timeMs);
     const lines = new Int32Array(mask.length);
-    for (let slot = 0, { length } = this.#numbers; slot < length; ) {
+    for (let slot = 0, { length } = this.#numbers; slot < length;) {
       const firstMs = Math.max(this.#head.minMs, slotStartMs(this.#numbers[slot] as number, this.#widthMs));
       const place = placeOf(firstMs);
       if (place === AFTER) break;

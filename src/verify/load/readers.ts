@@ -95,7 +95,7 @@ export async function follow(
   base: number,
   ending: AbortSignal,
 ): Promise<void> {
-  for (let next = base; !ending.aborted; ) {
+  for (let next = base; !ending.aborted;) {
     const answer = await reader.read(logger, next, PAGE_ROWS, { waitMs: FOLLOW_WAIT_MS });
     next = nextOffset(next, answer);
     await pause(answer.outcome === 'ok' ? FOLLOW_PAUSE_MS : FAILED_PAUSE_MS, ending);
@@ -128,7 +128,7 @@ export async function readNewest(
   ending: AbortSignal,
 ): Promise<void> {
   const targets = new Targets(urls);
-  for (let known = base; !ending.aborted; ) {
+  for (let known = base; !ending.aborted;) {
     const offset = Math.max(base, known - LINEARIZABLE_BACK);
     const { commit, outcome } = await reader.read(targets.current, offset, LOOK_ROWS, {
       consistency: 'linearizable',

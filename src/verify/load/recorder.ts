@@ -24,7 +24,7 @@ export function fileSink(path: string): Sink {
   return {
     write: (text) => {
       const bytes = Buffer.from(text);
-      for (let from = 0; from < bytes.length; ) from += writeSync(file, bytes, from);
+      for (let from = 0; from < bytes.length;) from += writeSync(file, bytes, from);
     },
     close: () => closeSync(file),
   };

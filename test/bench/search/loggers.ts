@@ -17,7 +17,7 @@ export const gaugeOf = (metrics: string, name: string): number =>
   Number(new RegExp(`^\\w+_${name} (\\d+)`, 'm').exec(metrics)?.[1]);
 
 export async function untilIndexed(api: string): Promise<void> {
-  for (const endMs = performance.now() + INDEXING_MAX_MS; performance.now() < endMs; ) {
+  for (const endMs = performance.now() + INDEXING_MAX_MS; performance.now() < endMs;) {
     await sleep(GAUGE_MS);
     const metrics = await textAt(`${api}/metrics`);
     const unindexed = gaugeOf(metrics, 'search_unindexed_records');

@@ -127,7 +127,7 @@ export async function fillByIngest({ volumeBytes, logs, log }: FillOptions) {
   const { api, pid } = logger;
   await createPodsTopic(api, budgetBytes);
   const peerIngest = await peer.ingest(async () => {
-    for (let keptBytes = 0; keptBytes < NEARLY_FULL * budgetBytes; ) {
+    for (let keptBytes = 0; keptBytes < NEARLY_FULL * budgetBytes;) {
       keptBytes = (await step(workload, stepBytes, logger, peer)).metrics.kept_bytes;
       log(
         `${shown(workload.textBytes / 1e6)} MB of text fill ${shown((100 * keptBytes) / budgetBytes)} % of the budget`,

@@ -49,7 +49,7 @@ function planCopies(samples: readonly Sample[], budgetBytes: number): Copy[] {
     endingBy(topic, samples[at % samples.length], Date.now() - 10_000),
   );
   const copies: Copy[] = [];
-  for (let leftBytes = budgetBytes; ; ) {
+  for (let leftBytes = budgetBytes; ;) {
     const copy = next.sort((one, other) => endMsOf(one) - endMsOf(other)).pop();
     const { topic, sample, shiftMs } = copy;
     leftBytes -= sizeOf(sample.batches);

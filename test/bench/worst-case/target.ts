@@ -90,7 +90,7 @@ export class Target {
   /** For fixtures: follows redirects, retries while there is no leader, and throws unless the call succeeds. */
   async json<T>(method: string, path: string, body?: Buffer | string, type = 'application/json'): Promise<T> {
     const headers = { ...this.#authorization, ...(body !== undefined && { 'content-type': type }) };
-    for (const endMs = performance.now() + DEADLINE_MS; ; ) {
+    for (const endMs = performance.now() + DEADLINE_MS; ;) {
       const answer = await fetchWithToken(`${this.leader.api}${path}`, {
         method,
         headers,

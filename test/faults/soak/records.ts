@@ -160,7 +160,7 @@ async function checkKeys(
   await using client = new LogClient({ target: leader, token, topic: USERS });
   const found = new Map<unknown, unknown>();
   let stored = 0;
-  for (let offset: number | 'earliest' = 'earliest'; ; ) {
+  for (let offset: number | 'earliest' = 'earliest'; ;) {
     const { records, next, commit } = await client.read({
       offset,
       limit: PAGE_RECORDS,

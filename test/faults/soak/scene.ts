@@ -50,7 +50,7 @@ export const range = (from: number, to: number): number[] =>
 /** Yields the numbers from 0 as they become due. It catches up after a stall, because sizes level off only at a constant rate. */
 export async function* paced(scene: Scene, perSecond: number): AsyncGenerator<number[]> {
   const total = totalOf(scene, perSecond);
-  for (let next = 0; next < total; ) {
+  for (let next = 0; next < total;) {
     await sleep(TICK_MS, undefined, { signal: scene.signal });
     const due = Math.floor(((performance.now() - scene.startMs) * perSecond) / 1000);
     const to = Math.min(due, total, next + RANGE_MAX);

@@ -137,7 +137,7 @@ function contentOf(body: Buffer, takesLines: boolean): object[] | null {
   const records: object[] = [];
   try {
     for (const batch of otlpBatches(PROTOBUF_ENCODING, body, takesLines))
-      for (const reader = new LineReader(batch, HEADER_SIZE_BYTES); reader.next(); ) {
+      for (const reader = new LineReader(batch, HEADER_SIZE_BYTES); reader.next();) {
         const { labels, timeMs, nanos } = reader;
         const message = batch.toString('utf8', reader.valueFrom, reader.valueTo);
         const record =

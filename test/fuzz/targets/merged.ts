@@ -63,7 +63,7 @@ function refused(error: unknown): null {
 function assertFills(batches: Buffer, merged: Buffer): void {
   const whole = readHeader(merged, 0);
   let [end, count] = [whole.baseOffset, 0];
-  for (let at = 0; at < batches.length; ) {
+  for (let at = 0; at < batches.length;) {
     const header = readHeader(batches, at);
     assert.ok(header.baseOffset >= end && header.count > 0 && header.lastOffsetDelta >= header.count - 1);
     end = header.baseOffset + header.lastOffsetDelta + 1;

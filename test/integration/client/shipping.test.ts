@@ -45,7 +45,7 @@ describe('shipping lines', () => {
     if (exists) await client.createTopic(topic);
     const values = async () => {
       const all = [];
-      for (let offset = 0; ; ) {
+      for (let offset = 0; ;) {
         const { records, next } = await client.read({ offset, limit: 10_000, linearizable: true });
         if (records.length === 0) return all;
         all.push(...records.map(({ value }) => value));

@@ -119,7 +119,7 @@ test('members read on when the leader is killed, and miss no record', async (t: 
   for (const reader of all) ends.defer(reader.stop);
   const sent: string[] = [];
   const send = async (count: number): Promise<void> => {
-    for (const end = sent.length + count; sent.length < end; ) {
+    for (const end = sent.length + count; sent.length < end;) {
       await producer.send(`record ${sent.length}`);
       sent.push(`record ${sent.length}`);
     }

@@ -70,7 +70,7 @@ test('after a SIGKILL, everything that was synced is there and the lock is free'
 });
 
 async function assertNumbered(log: OpenedLog['log']): Promise<void> {
-  for (let offset = 0; offset < log.end; ) {
+  for (let offset = 0; offset < log.end;) {
     for (const record of recordsOf(await log.read(offset, { maxBytes: 2 ** 20, below: log.end }), offset)) {
       assert.equal(record.offset, offset);
       assert.equal(record.value!.toString().trim(), `${offset}`);

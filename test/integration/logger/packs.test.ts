@@ -17,7 +17,7 @@ const PADDING = '.'.repeat(2000);
 async function readAll(target: string, topic: string, limit = 1000): Promise<ReadRecord[]> {
   await using client = new LogClient({ target, topic });
   const found: ReadRecord[] = [];
-  for (let offset: number | 'earliest' = 'earliest'; ; ) {
+  for (let offset: number | 'earliest' = 'earliest'; ;) {
     const { records, next, commit } = await client.read({ offset, limit });
     assert.ok(records.length <= limit && (records.length > 0 || next === commit));
     found.push(...records);

@@ -45,7 +45,7 @@ install_packages() {
 fetch_conda() {
   say "fetching $2 $3 from conda-forge"
   rm -rf "$1"
-  "$node_program" "$here/fetch.ts" "$@"
+  node "$here/fetch.ts" "$@"
 }
 
 # Go is linked into $bin, where the tests find it too, unless the machine has a version that is new enough.
@@ -63,7 +63,7 @@ download_programs() {
   if [ ! -x "$bin/helm" ]; then
     say 'fetching kubectl and Helm'
     folder=$(mktemp -d -p "$cache")
-    "$node_program" "$here/fetch.ts" "$folder"
+    node "$here/fetch.ts" "$folder"
     mv "$folder/kubectl" "$folder/helm" "$bin/"
     rm -r "$folder"
   fi

@@ -7,7 +7,6 @@ state=${LAB_STATE:-/var/tmp/kubernetes-lab}
 bin=$cache/bin
 kubeconfig=$state/admin.kubeconfig
 cgroups=/sys/fs/cgroup
-node_program=$project/node_modules/.bin/node
 
 # A cluster keeps its version, because tests restart its nodes.
 cluster_version=$(cat "$state/version" 2>/dev/null) || true

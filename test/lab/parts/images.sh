@@ -55,15 +55,15 @@ load_archive() {
 has_image() { buildah inspect --type image "$1" >/dev/null 2>&1; }
 
 make_debian_root() {
-  [ ! -d "$cache/debian/bin" ] || return 0
+  [ ! -d "$cache/debian/usr/share/doc/libatomic1" ] || return 0
   say 'making a root file system of Debian'
-  rm -rf "$cache/debian.tmp"
-  debootstrap --variant=minbase --include=ca-certificates,libstdc++6 "$debian_release" "$cache/debian.tmp" "$(debian_mirror)" >/dev/null
+  rm -rf "$cache/debian" "$cache/debian.tmp"
+  debootstrap --variant=minbase --include=ca-certificates,libatomic1,libstdc++6 "$debian_release" "$cache/debian.tmp" "$(debian_mirror)" >/dev/null
   rm -rf "$cache/debian.tmp/var/cache/apt" "$cache/debian.tmp/var/lib/apt/lists"/*
   mv "$cache/debian.tmp" "$cache/debian"
 }
 
-# make_node_image NAME: such as node:24-slim.
+# make_node_image NAME: such as node:26-slim.
 make_node_image() {
   local name=$1 major container root download
   if has_image "$name"; then return 0; fi

@@ -8,7 +8,7 @@ install_chart() {
   check_needs
   describe_changes
   cd "$project" || exit
-  image=distributed-logger:$("$node_program" -p "require('./package.json').version")
+  image=distributed-logger:$(node -p "require('./package.json').version")
 
   step 1 "getting the lab's programs"
   build
@@ -18,7 +18,7 @@ install_chart() {
   step 3 'building the images'
   # By itself first, because the next command prints no progress.
   LAB_NO_NODES=yes build_image "$image" .
-  LAB=$here/lab IMAGE=$image IMAGES_LOADED='' "$node_program" test/support/kube-images.ts
+  LAB=$here/lab IMAGE=$image IMAGES_LOADED='' node test/support/kube-images.ts
   step 4 'installing the chart'
   kubectl config set-context --current --namespace logs
   helm upgrade --install distributed-logger charts/distributed-logger --values charts/distributed-logger/values-pods.yaml --create-namespace --wait

@@ -63,7 +63,7 @@ missing_programs() {
   for program in apt-get dpkg ldconfig flock nsenter setsid unshare npm; do
     command -v "$program" >/dev/null || lacks "$program on PATH"
   done
-  [ -x "$node_program" ] || lacks "the project's dependencies: run 'npm ci' in $project"
+  [ -d "$project/node_modules" ] || lacks "the project's dependencies: run 'npm ci' in $project"
 }
 
 missing_version() {

@@ -16,7 +16,7 @@ export async function checkBackup(stores: Stores, { url, backup }: Found, shelf:
     const row = isDefault ? shelf.rows[0]! : shelf.find(id.replace(/-\d+$/, ''), partition)!;
     if (start > row.mayStart) throw new Error(`${row.name} starts at ${start}, not by ${row.mayStart}`);
     const found = new Set<number>();
-    for (let from = start; from < end; ) {
+    for (let from = start; from < end;) {
       const stored = await reader.read({ url, backup: backup.key }, id, { from, to: end }, Infinity);
       if (stored.length === 0) break;
       for (const { offset, value, epoch } of recordsOf(

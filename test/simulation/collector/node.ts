@@ -146,7 +146,7 @@ export class SimulatedNode {
 
   /** Runs without faults. */
   run(ms = 12_000) {
-    for (const endMs = this.nowMs + ms; this.nowMs < endMs; ) {
+    for (const endMs = this.nowMs + ms; this.nowMs < endMs;) {
       this.poll();
       do this.work();
       while (!this.isDown && this.queue.topics.filter((name) => this.send(name)).length > 0);

@@ -137,7 +137,7 @@ export class Story {
   async #read(topic: Topic, from: number): Promise<TextRecord[]> {
     const { log } = this.#leader;
     const records: TextRecord[] = [];
-    for (let offset = from; offset < log.tables.commitOf(topic.number); ) {
+    for (let offset = from; offset < log.tables.commitOf(topic.number);) {
       const batches = await this.#partition(topic).read(offset, { maxBytes: 2 ** 20, below: log.end });
       records.push(...(await textRecordsOf(batches, offset)));
       offset = endOffsetOf(batches.at(-1));
@@ -223,7 +223,7 @@ export class Story {
       return offsets.length === 0 ? [] : { topic: name, topicId: name, partition: 0, offsets };
     });
     const request = { lines, ...(this.#lost.length > 0 && { lost: this.#lost }) };
-    for (let asked: Leader; asked !== this.#leader; ) {
+    for (let asked: Leader; asked !== this.#leader;) {
       asked = this.#leader;
       await this.#together([() => asked.eraser.beginLines(request)]);
     }

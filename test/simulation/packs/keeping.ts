@@ -128,7 +128,7 @@ export class Keeping {
     const where = `${machine.id}, ${partition.name}/${partition.index}`;
     if (first > row().mayStart) throw new Violation(`${where}: starts at ${first}, not by ${row().mayStart}`);
     const found = new Map<number, string | null>();
-    for (let offset = from ?? first; offset < commit; ) {
+    for (let offset = from ?? first; offset < commit;) {
       const limits = { maxRecords: random.whole(1, 50), maxBytes: random.whole(1, 3000) };
       const { batches, next } = await partition.read(offset, limits).catch((error: LoggerError) => {
         if (error.code === 'offset-gone' && offset >= row().mayStart)

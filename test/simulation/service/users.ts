@@ -130,7 +130,7 @@ export async function use(cluster: Cluster, plainRecords: number, ended: () => b
 
 export const readAll: Question = async (visit) => {
   const { before, topic } = visit;
-  for (let offset = endIn(before.first, topic.id); offset < endIn(before.commit, topic.id); ) {
+  for (let offset = endIn(before.first, topic.id); offset < endIn(before.commit, topic.id);) {
     const next = await readFrom(visit, offset);
     // Retention may overtake the scan, which would then ask for a deleted offset for ever.
     offset = Math.max(next, endIn(visit.front.view().first, topic.id));

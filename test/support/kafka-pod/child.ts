@@ -21,7 +21,7 @@ const consumer = new Consumer({ ...options, groupId: 'none' });
 const { id: topicId, partitions } = (await consumer.metadata({ topics: [topic] })).topics.get(topic)!;
 const wanted = { partition: 0, currentLeaderEpoch: -1, lastFetchedEpoch: -1, partitionMaxBytes: 1_000_000 };
 const rows: { offset: number; value: string }[] = [];
-for (let read = -1; read !== rows.length; ) {
+for (let read = -1; read !== rows.length;) {
   read = rows.length;
   const { responses } = await consumer.fetch({
     node: partitions[0]!.leader,

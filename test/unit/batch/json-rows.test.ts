@@ -36,7 +36,7 @@ function chunksOf(
   from = 0,
 ): Buffer[] {
   const chunks: Buffer[] = [];
-  for (let position: Position = { offset: from, inRow: null }; position.offset < below; ) {
+  for (let position: Position = { offset: from, inRow: null }; position.offset < below;) {
     const { bytes, next } = chunkOf(batches, position, below, format, maxBytes);
     chunks.push(bytes);
     position = next;

@@ -31,7 +31,7 @@ async function erasedLog() {
     async living(): Promise<string[]> {
       const partition = log.partition(DEFAULT_PLACE);
       const values: string[] = [];
-      for (let next = partition.first; next < log.tables.commitOf(0); ) {
+      for (let next = partition.first; next < log.tables.commitOf(0);) {
         const read = await partition.read(next, { maxBytes: 1, below: log.end });
         for (const { bytes } of batchesOf(Buffer.concat(read)))
           for (const { offset, value } of recordsOf([await plain(bytes)]))

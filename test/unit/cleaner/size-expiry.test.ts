@@ -95,7 +95,7 @@ async function churn(shared, random: Random, check: () => void): Promise<void> {
   const noise = random.pick([0.05, 0.5, 0.8]);
   const weights = [random.below(30), 1, random.pick([0, 5, 60]), random.below(10), 1, random.below(30)];
   const lots = TOPICS.flatMap((topic, at) => Array(weights[at]).fill(topic));
-  for (let sentBytes = 0; sentBytes < 3 * MAX_BYTES; ) {
+  for (let sentBytes = 0; sentBytes < 3 * MAX_BYTES;) {
     for (let count = random.below(8); count >= 0; count -= 1)
       sentBytes += await shared.append(random.pick(lots), noise);
     const { merge, compact, expire, reclaim } = shared.jobs;

@@ -60,7 +60,7 @@ describe('the lab', { skip: process.platform !== 'linux' && 'it runs only on Lin
       'lab build',
       'lab image a:1 .',
       'lab skaffold',
-      'engine node-image node:24',
+      'engine node-image node:26',
     ];
     for (const line of lines) {
       const [program, ...words] = line.split(' ');
@@ -76,7 +76,7 @@ describe('the lab', { skip: process.platform !== 'linux' && 'it runs only on Lin
     const tools = ['mktemp', 'pgrep', 'rm', 'sort', 'tee', 'timeout', 'touch', 'env'];
     const { root, run, write } = machine(t, [...HARMLESS, ...tools]);
     cpSync('.ci', join(root, '.ci'), { recursive: true });
-    for (const stub of ['path/git', 'path/curl', 'path/npm', 'path/renice', 'node_modules/.bin/node'])
+    for (const stub of ['path/git', 'path/curl', 'path/npm', 'path/renice', 'path/node'])
       write(stub, '#!/bin/sh\n');
     write(LAB, '#!/bin/sh\necho "$1" >>calls\n');
     const callsWith = (LAB_DISPOSABLE) => {

@@ -15,7 +15,7 @@ test('each is called once, in order, at its time or later, and evenly spaced', a
 test('what became due while the event loop stood still is called afterwards, with the times at which it was due', async () => {
   const dueMs: number[] = [];
   await paced({ count: 20, ratePerSecond: 1000 }, (due) => {
-    if (dueMs.push(due) === 1) for (const endMs = performance.now() + 50; performance.now() < endMs; );
+    if (dueMs.push(due) === 1) for (const endMs = performance.now() + 50; performance.now() < endMs;);
   });
   assert.equal(dueMs.length, 20);
   assert.ok(Math.abs((dueMs[19] ?? 0) - (dueMs[0] ?? 0) - 19) < 1e-6);

@@ -17,7 +17,7 @@ node.transport.setHeartbeat({ promisedEpoch: 1, claim: { epoch: 1, incarnation: 
 process.on('disconnect', () => process.exit());
 process.on('message', ({ blockMs, steps }: ToChild) => {
   process.send?.('blocking', () => {
-    for (const endMs = performance.now() + blockMs; performance.now() < endMs; ) {
+    for (const endMs = performance.now() + blockMs; performance.now() < endMs;) {
       if (steps) node.transport.stepped();
       blockThread(steps ? STEP_MS : blockMs);
     }

@@ -28,7 +28,7 @@ function read(pieces: readonly Buffer[], reader = trusted()): Frame[] {
 
 function pieces(bytes: Buffer, random: Random): Buffer[] {
   const cut: Buffer[] = [];
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const size = 1 + random.below(random.chance(0.5) ? 8 : 400);
     cut.push(Buffer.from(bytes.subarray(at, at + size)));
     at += size;

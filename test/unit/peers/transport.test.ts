@@ -117,7 +117,7 @@ describe('links', () => {
     b.start();
     await linked(a, b);
     // In windows, as the interface requires.
-    for (let sent = 0; sent < count; ) {
+    for (let sent = 0; sent < count;) {
       const windowEnd = Math.min(count, sent + 1000);
       for (; sent < windowEnd; sent += 1) a.transport.send(a.to(b), batchesOf(sent));
       await until(`${sent} acknowledgements arrived`, () => acked === sent || wrong > 0);

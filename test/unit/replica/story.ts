@@ -227,7 +227,7 @@ export class Story {
 
   /** Lets time pass in small steps, with heartbeats, until `ms` are over. */
   pass(ms: number): void {
-    for (const endMs = this.now + ms; this.now < endMs; ) {
+    for (const endMs = this.now + ms; this.now < endMs;) {
       this.now += 10;
       this.#heartbeats();
       for (const actor of this.#actors.values()) if (actor.replica) this.#step(actor, { type: 'tick' });

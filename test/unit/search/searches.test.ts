@@ -195,7 +195,7 @@ it('a long search of all partitions gives way to one that has waited, and may st
   t.mock.timers.reset();
   aheadMs += WIDE_SEARCHES.waitMs / 2;
   await assert.rejects(async () => {
-    for (const endMs = now() + 120_000; now() < endMs; ) await long.next();
+    for (const endMs = now() + 120_000; now() < endMs;) await long.next();
   }, /was stopped to make room/);
   await long.next(true);
   assert.equal((await long.aggregation()).matches, 0);

@@ -356,7 +356,7 @@ describe('the order by time', () => {
 
   async function pages(logger, from) {
     const offsets = [];
-    for (let next = from; next !== null; ) {
+    for (let next = from; next !== null;) {
       const output = { kind: 'rows-by-time', limit: 1, after: next.byTime?.after ?? null };
       const { hits, cursor, isComplete } = await logger.search({ query: '', ...next, output });
       offsets.push(...hits.map(({ offset }) => offset));

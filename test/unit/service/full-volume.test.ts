@@ -107,7 +107,7 @@ async function leader(t, { retentionBytes = 0 } = {}) {
     async keysIn(name: string): Promise<string[]> {
       const { first, commit } = partition(name).offsets;
       const keys = [];
-      for (let offset = first; offset < commit; ) {
+      for (let offset = first; offset < commit;) {
         const { batches, next } = await partition(name).read(offset, { maxRecords: 1000, maxBytes: 1e6 });
         for (const { key } of recordsOf(batches, offset, next)) keys.push(String(key));
         offset = next;

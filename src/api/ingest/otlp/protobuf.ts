@@ -249,7 +249,7 @@ class Message implements Encoded {
   *each(name: keyof typeof LISTS, visit: Visitor): Steps<void> {
     for (const listTag of LIST_TAGS[name]) {
       let hasItems = false;
-      for (const field = this.#fields(); field.next(); ) {
+      for (const field = this.#fields(); field.next();) {
         if (field.tag === listTag) {
           hasItems = true;
           const rest = visit(new Message(this.#source, field.from, field.to));
@@ -278,7 +278,7 @@ class Message implements Encoded {
   /** Fields may come in any order, also between the items of the list. Null if they are too many. */
   *#withoutList(name: keyof typeof LISTS): Steps<Buffer | null> {
     const others: Buffer[] = [];
-    for (const field = this.#fields(); field.next(); ) {
+    for (const field = this.#fields(); field.next();) {
       if (!LIST_TAGS[name].includes(field.tag))
         others.push(this.#source.body.subarray(field.start, field.to));
       if (others.length > FIELDS_MAX) return null;
@@ -290,7 +290,7 @@ class Message implements Encoded {
   fingerprint(name: 'ResourceLogs' | 'ScopeLogs'): string | null {
     const listTags = LIST_TAGS[name];
     let fingerprint = '';
-    for (const field = this.#fields(); field.next(); ) {
+    for (const field = this.#fields(); field.next();) {
       if (field.endsStep()) return null;
       if (listTags.includes(field.tag)) continue;
       if (!this.#fitsFingerprint(fingerprint.length + field.to - field.start)) return null;
@@ -308,7 +308,7 @@ class Message implements Encoded {
     let fingerprint = '';
     let value: Uint8Array | null = null;
     let timeAt = -1;
-    for (const field = this.#fields(); field.next(); ) {
+    for (const field = this.#fields(); field.next();) {
       if (field.tag === TIME_TAG) timeAt = field.from;
       else if (field.tag === BODY_TAG) {
         value = value === null ? this.#textIn(field) : null;

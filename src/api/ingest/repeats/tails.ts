@@ -98,7 +98,7 @@ export class Tails<Found> {
   }
 
   async #read(log: PartitionLog, from: number, to: number, finder: Finder<Found>): Promise<void> {
-    for (let offset = from; offset < to && this.#bytesLeft > 0; ) {
+    for (let offset = from; offset < to && this.#bytesLeft > 0;) {
       const buffers = await log.readBatches(offset, READ_BYTES);
       if (buffers.length === 0) return;
       for (const { header, bytes } of buffers.flatMap((buffer) => [...batchesOf(buffer)])) {

@@ -29,7 +29,7 @@ const PEER_FLUSH_MS = 6000;
 const WAIT_MS = 600_000;
 
 async function until(what: string, isReached: () => Promise<boolean>): Promise<void> {
-  for (const endMs = performance.now() + WAIT_MS; performance.now() < endMs; ) {
+  for (const endMs = performance.now() + WAIT_MS; performance.now() < endMs;) {
     await sleep(LOOK_MS);
     if (await isReached()) return;
   }
@@ -98,7 +98,7 @@ async function linesInLog(target: string): Promise<number> {
   let lines = 0;
   for (const { name } of (await admin.topics()).filter((topic) => topic.name.startsWith('pods'))) {
     await using client = new LogClient({ target, topic: name });
-    for (let offset = 0, isRead = false; !isRead; ) {
+    for (let offset = 0, isRead = false; !isRead;) {
       const { records, next } = await client.read({ offset, limit: READ_RECORDS });
       for (const { value } of records) lines += linesOf(Buffer.from(value).toString()).length;
       [offset, isRead] = [next, records.length === 0];

@@ -162,7 +162,7 @@ function assertPrefix({ log, state, recovered }: OpenedLog, good: GoodDirectory)
  */
 async function readWhole(log: DurableLog, truth: ReadonlyMap<number, Buffer> | null): Promise<boolean> {
   let readable = true;
-  for (let offset = log.first; offset < log.end; ) {
+  for (let offset = log.first; offset < log.end;) {
     try {
       const buffers = await log.read(offset, { maxBytes: 4096, below: log.end });
       assert.ok(buffers.length > 0 && buffers.some(({ length }) => length > 0), `nothing at ${offset}`);

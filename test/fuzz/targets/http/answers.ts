@@ -13,7 +13,7 @@ export interface HttpAnswer {
 /** Throws if the bytes are not a sequence of responses. The last one may be incomplete. */
 export function answersIn(bytes: Buffer): HttpAnswer[] {
   const answers: HttpAnswer[] = [];
-  for (let rest = bytes; rest.length > 0; ) {
+  for (let rest = bytes; rest.length > 0;) {
     const end = rest.indexOf('\r\n\r\n');
     if (end === -1) {
       assert.ok(
@@ -63,7 +63,7 @@ function bodyOf(
 
 function chunkedBody(rest: Buffer): { body: Buffer | null; size: number } {
   const chunks: Buffer[] = [];
-  for (let at = 0; ; ) {
+  for (let at = 0; ;) {
     const end = rest.indexOf('\r\n', at);
     if (end === -1) return { body: null, size: rest.length };
     const size = Number.parseInt(rest.toString('latin1', at, end), 16);

@@ -38,7 +38,7 @@ async function ship(t, format: string, random: Random, all: Sent[]): Promise<voi
     if (random.chance(0.4)) await failOver();
     if (answered.length > 0 && random.chance(0.3)) assert.equal(await post(random.pick(answered)), 200);
   };
-  for (let sent = 0; sent < all.length; ) {
+  for (let sent = 0; sent < all.length;) {
     const part = all.slice(sent, sent + random.pick([1, 2, 5, 30, 60]));
     sent += part.length;
     const body = requestOf(part);

@@ -49,7 +49,7 @@ test('a large batch is freed after its last chunk, and not before', async (t) =>
   const batch = releasable(Buffer.concat(batches));
   t.mock.method(topic, 'read', async () => ({ ...rest, batches: [batch] }));
   const parts: Buffer[] = [];
-  for (let next = at(0); next.offset === 0; ) {
+  for (let next = at(0); next.offset === 0;) {
     const chunk = await chunks.lines(topic, next, 1);
     parts.push(chunk.bytes);
     ({ next } = chunk);

@@ -127,7 +127,7 @@ test('pages, a group and a Kafka consumer reach the end, also after a late line'
   const { commit } = service.topics.named('pods.shop').partition(0).offsets;
   await service.groups.commit('readers', 'pods.shop', 1);
   let text = '';
-  for (let query = 'group=readers'; query !== `offset=${commit}`; ) {
+  for (let query = 'group=readers'; query !== `offset=${commit}`;) {
     const page = await send(`${url}/api/v1/topics/pods.shop/log?limit=1&${query}`, as('team'));
     assert.equal(page.headers['log-gaps'], 'true');
     assert.notEqual(`offset=${page.headers['log-next-offset']}`, query);
@@ -138,7 +138,7 @@ test('pages, a group and a Kafka consumer reach the end, also after a late line'
   const consume = async (token, from = 0, below = commit) => {
     const kafka = await kafkaAs({ host: '127.0.0.1', port }, token);
     const offsets = [];
-    for (let fetchOffset = from; fetchOffset < below; ) {
+    for (let fetchOffset = from; fetchOffset < below;) {
       const partitions = [{ partition: 0, fetchOffset, partitionMaxBytes: 1 }];
       const topics = [{ topic: 'pods.shop', topicId: NO_TOPIC, partitions }];
       const answer = await kafka.ask('Fetch', 12, {

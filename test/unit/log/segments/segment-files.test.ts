@@ -193,7 +193,7 @@ describe('rolling', () => {
       const directory = await directoryOf(t);
       let log = await open(directory, segmentSizeBytes);
       let batches: Buffer[] = [];
-      for (let written = 0; written < RUN_BYTES; ) {
+      for (let written = 0; written < RUN_BYTES;) {
         const batch = append(log, valueSizes(random, segmentSizeBytes));
         batches.push(batch);
         written += batch.length;

@@ -72,7 +72,7 @@ class Bench {
 
   /** Lets time pass. The loggers in `from` send their clocks every second. */
   pass(ms: number, ...from: readonly number[]): void {
-    for (const endMs = this.nowMs + ms; this.nowMs < endMs; ) {
+    for (const endMs = this.nowMs + ms; this.nowMs < endMs;) {
       this.nowMs = Math.min(endMs, this.nowMs + SECOND);
       this.hear(...from);
     }
