@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { run, type Source } from '../../src/stack/tools/tool.ts';
 import { findPython } from './kafka.ts';
 
-const RATTLER = 'py-rattler==0.28.0';
+const RATTLER = 'py-rattler==0.30.2';
 /** In CI, the lab fetches with only the processor time that the checks leave. */
 const FETCH_TIMEOUT_MS = 900_000;
 

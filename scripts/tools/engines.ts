@@ -23,4 +23,4 @@ export const sparkSource = (): Promise<string> =>
 export const sparkConnectors = (): Promise<string> => jarsOf(`spark-connectors-${SPARK_VERSION}`, CONNECTORS);
 
 /** Resolves with a directory for PYTHONPATH. DuckDB reads S3 through s3fs here, because its own extension is not on PyPI. */
-export const duckdbForPython = (): Promise<string> => packagesOf(['duckdb==2.0.0', 's3fs==2026.9.0']);
+export const duckdbForPython = (): Promise<string> => packagesOf(['duckdb==2.0.1', 's3fs==2027.1.0']);

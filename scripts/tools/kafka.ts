@@ -30,7 +30,7 @@ const javac: Tool = { ...java, command: 'javac', variable: 'JAVAC_BIN' };
 const python: Tool = {
   command: 'python3',
   variable: 'PYTHON_BIN',
-  install: 'Python 3.9 or later with pip (Debian: apt-get install python3-pip)',
+  install: 'the Python that .python-version names, with pip (https://www.python.org/downloads)',
   sources: [],
 };
 const kcat: Tool = {
@@ -60,10 +60,11 @@ const pythonPackages = ['confluent-kafka==2.16.2', KAFKA_PYTHON];
 const suitePackages = [
   'pytest==9.2.0',
   'pytest-timeout==2.4.0',
+  // It has no wheel for Python 3.15, so .python-version names 3.14.
   'lz4==4.4.5',
   'python-snappy==0.7.3',
-  'xxhash==3.6.0',
-  'zstandard==0.25.0',
+  'xxhash==4.1.0',
+  'zstandard==0.26.0',
 ];
 const RSYSLOG = ['rsyslog', 'rsyslog-kafka', 'libestr0', 'libfastjson4', 'librdkafka1'];
 
@@ -104,21 +105,28 @@ export const kafkaClientJar = async (): Promise<string> =>
 
 export const findJava = (): Promise<string> => findTool(java);
 
-export const findPython = (): Promise<string> => findTool(python);
+/** Resolves with the interpreter itself. pyenv's `python3` would not follow .python-version in a directory outside the repository. */
+export const findPython = async (): Promise<string> =>
+  run(await findTool(python), ['-c', 'import sys; print(sys.executable, end="")'], {
+    cwd: import.meta.dirname,
+  });
+
 export const findKcat = (): Promise<string> => findTool(kcat);
 
 export async function pip(command: string, ...parameters: string[]): Promise<void> {
   const options = ['--quiet', '--disable-pip-version-check'];
-  await run(await findTool(python), ['-m', 'pip', command, ...options, ...parameters], {
+  await run(await findPython(), ['-m', 'pip', command, ...options, ...parameters], {
     timeoutMs: DOWNLOAD_TIMEOUT_MS,
   });
 }
 
-/** Resolves with a directory of Python packages, for PYTHONPATH. */
-export const packagesOf = (packages: readonly string[]): Promise<string> =>
-  cached(`kafka-python-${hashOf(...packages)}`, (directory) =>
+/** Resolves with a directory of Python packages, for PYTHONPATH. Their native code fits only one version of Python. */
+export async function packagesOf(packages: readonly string[]): Promise<string> {
+  const version = await run(await findPython(), ['--version']);
+  return cached(`kafka-python-${hashOf(version, ...packages)}`, (directory) =>
     pip('install', '--only-binary', ':all:', '--target', directory, ...packages),
   );
+}
 
 export const kafkaForPython = (): Promise<string> => packagesOf(pythonPackages);
 

@@ -8,9 +8,9 @@ const FOR_NODE = [
   '@opentelemetry/sdk-logs@0.223.3',
 ];
 const FOR_PYTHON = [
-  'opentelemetry-exporter-otlp-proto-http==1.45.1',
-  'opentelemetry-instrumentation-logging==0.66b1',
-  'opentelemetry-sdk==1.45.1',
+  'opentelemetry-exporter-otlp-proto-http==1.46.2',
+  'opentelemetry-instrumentation-logging==0.67b2',
+  'opentelemetry-sdk==1.46.2',
 ];
 const LOKI_FOR_NODE = [
   '@perses-dev/loki-plugin@0.2.0',
