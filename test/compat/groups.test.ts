@@ -2,7 +2,7 @@
 // groups that are idle for a week, so those must return whole when they are used again.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { type GroupCommand, GroupTable } from '../../src/groups/table.ts';
 import { joining, SimulatedGroups, WEEK_MS } from '../support/groups.ts';
 import { lastRelease } from '../support/releases.ts';
@@ -44,7 +44,7 @@ const anyChange: fc.Arbitrary<GroupCommand | string> = fc.oneof(
 test('the last release derives the same groups from the same commands within a week', async () => {
   const released = await (await lastRelease()).import('groups/table.ts');
   const steps = fc.array(fc.tuple(anyChange, fc.nat(8), fc.boolean()), { size: 'medium', maxLength: 100 });
-  fc.assert(
+  await fc.assert(
     fc.property(steps, (all) => {
       const former = new released.GroupTable();
       let present = new GroupTable();

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { mkdtempDisposableSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { stateOf } from '../../src/search/index.ts';
 import { SEED } from '../support/random.ts';
 import { loggerOf } from '../support/search-engine.ts';
@@ -19,7 +19,7 @@ for (const [writer, { topics }] of Object.entries(RECORDED))
       const topic = new ModelTopic(1);
       topic.append(batches);
       using logger = loggerOf([topic], { directory: directory.path, sizes });
-      await checkQuestions(logger, [topic], fc.sample(questions, { numRuns: 1, seed: SEED + at })[0]);
+      await checkQuestions(logger, [topic], (await fc.sample(questions, { numRuns: 1, seed: SEED + at }))[0]);
       const { outdatedBlocks } = await logger.engine.updateIndex({
         partitions: topic.partitions.map(stateOf),
         wanted: [],

@@ -2,7 +2,7 @@
 // shares its own with the last release, through an upgrade and a rollback.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { atOnce } from '../../src/lib/turns.ts';
 import { SIZES } from '../../src/search/blocks/layout.ts';
 import { NO, spread, UNSURE, YES } from '../../src/search/filter/match-mask.ts';
@@ -122,7 +122,7 @@ for (const [name, versions] of Object.entries({
 })) {
   test(`both versions agree with a block that ${name}`, () =>
     fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.array(fc.oneof(line, embeddingLine, correctedLine), { minLength: 30, maxLength: 30 }),
         sizes,
         fc.array(query, { minLength: 20, maxLength: 20 }),
@@ -172,7 +172,7 @@ for (const [writer, { blocks }] of Object.entries(RECORDED)) {
   // The joined ones were made of the blocks of 0.11.0, as after a rollback.
   test(`the blocks that ${writer} has written or joined contradict no query`, async () => {
     for (const [at, recorded] of [...blocks.varied, ...(blocks.joined ?? [])].entries()) {
-      const random = fc.sample(query, { numRuns: 3 * RUNS.numRuns, seed: RUNS.seed + at });
+      const random = await fc.sample(query, { numRuns: 3 * RUNS.numRuns, seed: RUNS.seed + at });
       using one = await opened(recorded);
       check(one, [...random, ...WRITTEN_QUERIES], FIELDS);
     }

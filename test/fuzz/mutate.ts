@@ -1,6 +1,6 @@
 // Describes damage to valid bytes or to a valid JSON value as data. Positions are taken modulo the size of
 // the damaged value, so the same damage fits any case and can be shrunk.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 export type ByteDamage =
   | { readonly kind: 'flip'; readonly at: number; readonly bit: number }

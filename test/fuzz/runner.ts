@@ -1,7 +1,7 @@
 // Runs a target's cases in order, shrinks the first failing one, and prints the command that repeats it. An
 // exception that nobody catches would end a logger's process, so it fails the case during which it occurs.
 import { inspect } from 'node:util';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { AnyTarget, Rig } from './target.ts';
 
 /** Only a hang exceeds this deadline. */
@@ -24,7 +24,7 @@ export async function fuzz(target: AnyTarget, { seed, cases, path }: FuzzOptions
   let rig: Rig<unknown> | null = null;
   let failedMs: number | null = null;
   let ran = 0;
-  const property = fc.asyncProperty(target.cases, async (one) => {
+  const property = fc.property(target.cases, async (one) => {
     if (failedMs !== null && performance.now() - failedMs > SHRINK_MS) return;
     ran += 1;
     rig ??= await target.open();
@@ -40,13 +40,17 @@ export async function fuzz(target: AnyTarget, { seed, cases, path }: FuzzOptions
       throw error;
     }
   });
+  const onAllRunsComplete = (details: fc.RunDetails<[unknown]>): void => {
+    if (details.failed) throw failure(target, details);
+  };
   try {
-    const details = await fc.check(property, {
+    await fc.assert(property, {
       seed,
       numRuns: path === undefined ? cases : 1,
       ...(path !== undefined && { path, endOnFailure: true }),
+      noDefaultPlugins: true,
+      plugins: [() => ({ onAllRunsComplete })],
     });
-    if (details.failed) throw failure(target, details);
   } finally {
     strays.end();
     const last = rig as Rig<unknown> | null;

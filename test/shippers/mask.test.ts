@@ -122,7 +122,7 @@ test('a record that is too costly to search keeps its level, and is reported as 
 
 test('a random value is masked, also if it begins like a harmless one', async (t) => {
   const node = await setUp(t, consul().urls, { mask: { presets: mask.presets } });
-  const cases = fc.sample(secretLine, { seed: SEED, numRuns: 3000 });
+  const cases = await fc.sample(secretLine, { seed: SEED, numRuns: 3000 });
   await node.write(
     'shop_random',
     cases.flatMap(({ line }) => written(line)),

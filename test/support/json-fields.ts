@@ -1,6 +1,6 @@
 // JSON as any encoder may write it, and the comparison of search's two readers with JSON.parse.
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { withoutColours } from '../../src/search/fields/colours.ts';
 import { addJsonFields } from '../../src/search/fields/json.ts';
 import { entryOf } from '../../src/search/fields/parse.ts';

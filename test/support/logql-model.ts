@@ -1,6 +1,6 @@
 // Random logs and LogQL queries, with a naive evaluator. Each record knows what it was made of, and each part of a query is its text
 // and a function, so nothing here is parsed or shared with src.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { NOON_MS } from './loki.ts';
 
 const one = fc.constantFrom;

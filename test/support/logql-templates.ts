@@ -1,5 +1,5 @@
 // Random templates of LogQL. Each part is its text and a function that gives its value from the labels, so nothing is shared with src.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 const one = fc.constantFrom;
 const NAMES = ['pod', 'msg', 'ms'];

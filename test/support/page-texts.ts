@@ -1,6 +1,6 @@
 // Texts for the page's parsers of headers and of pasted times, and what must hold for any text. Unit tests and fuzz targets share them.
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { withoutHeader } from '../../src/page/headers.js';
 import { timeIn } from '../../src/page/pasted-time.js';
 import { cutsOfMessage } from '../../src/page/shortening.js';

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { mock } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import { Script } from 'node:vm';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { BOUNDS } from '../../src/api/bounds.ts';
 import { Parameters } from '../../src/api/loki/parameters.ts';
 import { LokiQueries } from '../../src/api/loki/queries.ts';

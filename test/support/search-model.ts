@@ -2,7 +2,7 @@
 // ways that could hide them from the index or from a look at the raw bytes.
 import { gzipSync, zstdCompressSync } from 'node:zlib';
 import { crc32c } from '@node-rs/crc32';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { FIELD } from '../../src/batch/batch.ts';
 import { CODEC } from '../../src/batch/compression.ts';
 import { encodeBatch, stampBatch, VarintReader } from '../../src/batch/index.ts';

@@ -1,6 +1,6 @@
 // Compares the top lines, distinct counts and shares of a logger with a naive scan of its model topics.
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { quantityReaderOf } from '../../src/search/aggregate/measure.ts';
 import { Share } from '../../src/search/aggregate/share.ts';
 import { readerOf } from '../../src/search/fields/entry.ts';
@@ -31,7 +31,7 @@ const measuredLine = fc.oneof(
 
 /** The model's batches, in which some lines have amounts. */
 export const measuredBatches = fc
-  .tuple(batches, fc.infiniteStream(fc.option(measuredLine, { freq: 2 })))
+  .tuple(batches, fc.iterator(fc.option(measuredLine, { freq: 2 }), { minLength: Infinity }))
   .map(([all, lines]) =>
     all.map((batch) => ({
       ...batch,

@@ -1,7 +1,7 @@
 // Command lines of dlog: any arguments must give an invocation for which a client can be created, or a
 // UsageError.
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { parseArguments, UsageError } from '../../../src/cli/arguments.ts';
 import { commandsOf, defineCommands, nameOf } from '../../../src/cli/command-line.ts';
 import { LogClient } from '../../../src/client/index.ts';

@@ -1,7 +1,7 @@
 // Environment variables of both programs. Any text must give a configuration that the program can start with,
 // or one error in which every line names a variable.
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { LogClient } from '../../../src/client/index.ts';
 import {
   ConfigError,

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { crc32c } from '@node-rs/crc32';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { plainBatches, recordsOf } from '../../../src/batch/index.ts';
 import { encodeRequest } from '../../../src/kafka/wire/codec.ts';
 import { APIS } from '../../../src/kafka/wire/schema.ts';

@@ -6,7 +6,7 @@ import { readFile } from 'node:fs/promises';
 import { Readable } from 'node:stream';
 import { test } from 'node:test';
 import { gzipSync, zstdCompressSync } from 'node:zlib';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { encodeBatch, plainBatches } from '../../../src/batch/index.ts';
 import { LogClient } from '../../../src/client/index.ts';
 import { BATCH_TYPE, EVENTS, JSON_TYPE, NDJSON } from '../../../src/contract/index.ts';
@@ -168,7 +168,7 @@ test(`every accepted record is read back unaltered (SEED=${SEED})`, async (t) =>
   t.after(() => kafka.socket.destroy());
   const sent: Fields[] = [];
   let refused = 0;
-  for (const append of fc.sample(appends, { seed: SEED, numRuns: APPENDS })) {
+  for (const append of await fc.sample(appends, { seed: SEED, numRuns: APPENDS })) {
     const accepted = await send(append, api, kafka, loggers.cluster);
     sent.push(...accepted);
     if (accepted.length === 0) refused += 1;

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { describe, it, test } from 'node:test';
 import { crc32c } from '@node-rs/crc32';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { clearWideTopic, joinCrcs, TOPIC_NUMBERS } from '../../../src/batch/batch.ts';
 import {
   batchesOf,
@@ -158,9 +158,9 @@ describe('record batches', () => {
     assert.throws(() => [...batchesOf(two.subarray(0, -1))], RangeError);
   });
 
-  test('every flipped bit that the CRC covers is detected', () => {
+  test('every flipped bit that the CRC covers is detected', async () => {
     const batch = Buffer.from(STAMPED, 'hex');
-    fc.assert(
+    await fc.assert(
       fc.property(fc.integer({ min: 16 * 8, max: batch.length * 8 - 1 }), (bit) => {
         const damaged = Buffer.from(batch);
         damaged[bit >> 3] = (damaged[bit >> 3] as number) ^ (1 << (bit & 7));
@@ -186,8 +186,8 @@ describe('CRCs', () => {
   const size = fc.oneof(fc.nat(200), fc.nat(100_000));
 
   describe('combined CRCs equal the CRC', () => {
-    it('of concatenated bytes', () => {
-      fc.assert(
+    it('of concatenated bytes', async () => {
+      await fc.assert(
         fc.property(size, size, (front, back) => {
           const [a, b] = [randomBytes(front), randomBytes(back)];
           assert.equal(joinCrcs(crc32c(a), crc32c(b), back), crc32c(Buffer.concat([a, b])));
@@ -195,8 +195,8 @@ describe('CRCs', () => {
       );
     });
 
-    it('of the records of a batch, and of the batch with another timestamp', () => {
-      fc.assert(
+    it('of the records of a batch, and of the batch with another timestamp', async () => {
+      await fc.assert(
         fc.property(size, fc.maxSafeNat(), (bytes, timestampMs) => {
           const batch = batchOf(bytes);
           assert.equal(contentCrc(batch), recordsCrc(batch));
@@ -207,8 +207,8 @@ describe('CRCs', () => {
       );
     });
 
-    it('of a payload with small and large batches, alone or several in a buffer', () => {
-      fc.assert(
+    it('of a payload with small and large batches, alone or several in a buffer', async () => {
+      await fc.assert(
         fc.property(fc.array(fc.array(size, { minLength: 1, maxLength: 3 }), { maxLength: 4 }), (buffers) => {
           const payload = buffers.map((sizes) => Buffer.concat(sizes.map((bytes) => batchOf(bytes, bytes))));
           assert.equal(bytesCrc(payload), crc32c(Buffer.concat(payload)));
@@ -218,9 +218,9 @@ describe('CRCs', () => {
   });
 });
 
-test('any number of a topic fits beside any time, and readers get a valid batch without the high ones', () => {
+test('any number of a topic fits beside any time, and readers get a valid batch without the high ones', async () => {
   const stamps = [fc.nat(TOPIC_NUMBERS - 1), fc.maxSafeNat(), fc.boolean()] as const;
-  fc.assert(
+  await fc.assert(
     fc.property(...stamps, (topic, timestampMs, isDamaged) => {
       const stamped = (number: number): Buffer => {
         const batch = encodeBatch([{ value: Buffer.from('a line') }], {

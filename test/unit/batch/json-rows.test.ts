@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { isUtf8 } from 'node:buffer';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { encodeBatch, type LogRecord, stampBatch, thinned } from '../../../src/batch/index.ts';
 import {
   chunkOf,
@@ -70,7 +70,7 @@ const withValue = (value: Buffer): LogRecord => ({
   headers: [],
 });
 
-test('rows are those of JSON.stringify, for any records', () => {
+test('rows are those of JSON.stringify, for any records', async () => {
   const text = fc.oneof(fc.string({ unit: 'binary' }), fc.string({ unit: 'binary-ascii', size: 'medium' }));
   const bytes = fc.option(fc.oneof(text, fc.uint8Array()).map((given) => Buffer.from(given)));
   const record = fc.record({
@@ -81,7 +81,7 @@ test('rows are those of JSON.stringify, for any records', () => {
     value: bytes,
     headers: fc.array(fc.record({ key: text, value: bytes }), { maxLength: 3 }),
   });
-  fc.assert(fc.property(fc.array(record), assertRows));
+  await fc.assert(fc.property(fc.array(record), assertRows));
 });
 
 test('offsets are written correctly where they gain a digit', () => {
@@ -98,7 +98,7 @@ test('every byte is written correctly at every position of a word', () => {
 
 test('a long value may consist of escapes alone', () => assertRows([withValue(Buffer.alloc(100_001))]));
 
-test('a row may be split anywhere: in a key, a value, a header, and between headers', () => {
+test('a row may be split anywhere: in a key, a value, a header, and between headers', async () => {
   const long = fc
     .tuple(fc.constantFrom('a', '\0', '"é😀', Buffer.from([0xff, 1])), fc.nat(30_000))
     .map(([fill, length]) => Buffer.alloc(length, fill));
@@ -113,7 +113,7 @@ test('a row may be split anywhere: in a key, a value, a header, and between head
   const record = fc
     .record({ key: fc.option(long), value: fc.option(long), headers })
     .map((fields) => ({ ...withValue(Buffer.alloc(0)), ...fields }));
-  fc.assert(fc.property(fc.array(record, { maxLength: 2 }), assertRows), { numRuns: 50 });
+  await fc.assert(fc.property(fc.array(record, { maxLength: 2 }), assertRows), { numRuns: 50 });
 });
 
 test('a stored record with more headers than an append may have is read in small chunks', () => {

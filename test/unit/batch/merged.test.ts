@@ -59,7 +59,7 @@ async function batchesFrom(run): Promise<Buffer[]> {
   return batches;
 }
 
-const check = (...property): Promise<void> => fc.assert(fc.asyncProperty(...property), { seed: SEED });
+const check = (...property): Promise<void> => fc.assert(fc.property(...property), { seed: SEED });
 const withCrc = (batch: Buffer): Buffer => {
   batch.writeUInt32BE(crc32c(batch.subarray(21)), 17);
   return batch;

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { gzipSync } from 'node:zlib';
 import { crc32c } from '@node-rs/crc32';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   batchesProblem,
   encodeBatch,
@@ -21,12 +21,12 @@ describe('records', () => {
     plain,
   );
 
-  test('decoding returns the records that were encoded', () => {
+  test('decoding returns the records that were encoded', async () => {
     const batches = fc.array(fc.array(record, { minLength: 1, maxLength: 20 }), {
       minLength: 1,
       maxLength: 4,
     });
-    fc.assert(
+    await fc.assert(
       fc.property(batches, fc.nat(2 ** 40), (contents, base) => {
         let offset = base;
         const encoded = contents.map((records, epoch) => {
@@ -146,8 +146,8 @@ describe('variable-length integers', () => {
     return value;
   };
 
-  test('32-bit numbers are encoded as defined, with the predicted size', () => {
-    fc.assert(
+  test('32-bit numbers are encoded as defined, with the predicted size', async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: -(2 ** 31), max: 2 ** 31 - 1 }), (value) => {
         const expected = reference(BigInt(value));
         const target = Buffer.alloc(8);
@@ -163,8 +163,8 @@ describe('variable-length integers', () => {
     );
   });
 
-  test('numbers of up to 2^52 are read exactly', () => {
-    fc.assert(
+  test('numbers of up to 2^52 are read exactly', async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: -(2 ** 52), max: 2 ** 52 - 1 }), (value) =>
         assert.equal(read(reference(BigInt(value))), value),
       ),

@@ -1,7 +1,7 @@
 // Backups of a real log in a bucket in memory, with the sizes of the product.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { batchesProblem, encodeBatch, stampBatch, topicOf } from '../../../src/batch/index.ts';
 import { type Backup, encodeBackup, readBackup } from '../../../src/bucket/backup.ts';
 import { collectKeys, type Extent, offsetKeeping, within } from '../../../src/bucket/extents.ts';
@@ -228,7 +228,7 @@ test('a backup that is changed or cut off anywhere is named as damaged, or still
   const backup = await leader.save();
   const bytes = await encodeBackup(backup);
   const changes = fc.tuple(fc.nat(bytes.length - 1), fc.nat(255), fc.boolean());
-  const property = fc.asyncProperty(changes, async ([at, mask, isCut]) => {
+  const property = fc.property(changes, async ([at, mask, isCut]) => {
     const changed = Buffer.from(bytes.subarray(0, isCut ? at : undefined));
     changed[at] ^= mask;
     bucket.objects.set(`${URL}/${backup.key}`, changed);

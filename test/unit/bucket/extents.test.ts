@@ -1,7 +1,7 @@
 // The tree of extents against a plain list of blocks.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   blockAt,
   blocksFrom,
@@ -41,7 +41,7 @@ const trees = fc
     return { roots, pieces };
   });
 
-const check = (rule) => fc.assert(fc.asyncProperty(trees, offset, offset, rule), { numRuns: 300 });
+const check = (rule) => fc.assert(fc.property(trees, offset, offset, rule), { numRuns: 300 });
 
 test('each offset is read from the last block that was saved for it, once and in order', () =>
   check(async ({ roots, pieces }, from) => {

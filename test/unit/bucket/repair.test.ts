@@ -1,7 +1,7 @@
 // What the leader does about objects that go missing or are damaged: no record loses its last copy, and backups go on.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { encodeBatch, recordsOf } from '../../../src/batch/index.ts';
 import { readBackup } from '../../../src/bucket/backup.ts';
 import { Bucket, findBackup, seedOf } from '../../../src/bucket/index.ts';
@@ -284,7 +284,7 @@ test('whatever the settings and sizes, a reader accepts what the saver has writt
     cluster: fc.constantFrom('c', 'c'.repeat(63)),
     stepMs: fc.constantFrom(0, 600, 40 * 86_400_000),
   });
-  const property = fc.asyncProperty(
+  const property = fc.property(
     fc.array(sizes, { minLength: 1, maxLength: 3 }),
     settings,
     async (rounds, given) => {

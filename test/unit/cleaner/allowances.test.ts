@@ -1,7 +1,7 @@
 // Days in the life of a budget, in steps of ten minutes. Sizes are percentages of the budget.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { keptOf, LEARNING_MS, nextAllowances } from '../../../src/cleaner/allowances.ts';
 import { sumOf } from '../../../src/cleaner/policy.ts';
 import { SEED } from '../../support/random.ts';
@@ -52,7 +52,7 @@ const percent = (bytes: number): number => (100 * bytes) / BUDGET_BYTES;
 const ratesOf = (prefix: string, count: number, rate: number): Record<string, number> =>
   Object.fromEntries(Array.from({ length: count }, (_, at) => [`${prefix}-${at}`, rate]));
 
-test('for two days, any number of floods costs the others an eighth in all', () => {
+test('for two days, any number of floods costs the others an eighth in all', async () => {
   const property = fc.property(
     fc.array(fc.integer({ min: 1, max: 100 }), { minLength: 2, maxLength: 12 }),
     fc.record({ hours: fc.integer({ min: 240, max: 340 }), old: fc.nat(3), added: fc.nat(30) }),
@@ -73,7 +73,7 @@ test('for two days, any number of floods costs the others an eighth in all', () 
       }
     },
   );
-  fc.assert(property, { seed: SEED, numRuns: 25 });
+  await fc.assert(property, { seed: SEED, numRuns: 25 });
 });
 
 for (const neighbours of [1, 3, 20])
@@ -183,7 +183,7 @@ test('an idle budget gets no records, and a flood gains nothing from that time',
   assert.equal(sizeOf('staging'), 56);
 });
 
-test('whatever the allowances, a full budget stays full, and each topic keeps its part of the allowances and of the reserve', () => {
+test('whatever the allowances, a full budget stays full, and each topic keeps its part of the allowances and of the reserve', async () => {
   const topic = fc.record({ sizeBytes: fc.nat(5000), allowed: fc.nat(5000), recentRecords: fc.nat(9) });
   const property = fc.property(
     fc.array(topic, { minLength: 1, maxLength: 100, size: 'max' }),
@@ -201,5 +201,5 @@ test('whatever the allowances, a full budget stays full, and each topic keeps it
       }
     },
   );
-  fc.assert(property, { seed: SEED });
+  await fc.assert(property, { seed: SEED });
 });

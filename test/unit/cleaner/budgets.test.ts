@@ -1,7 +1,7 @@
 // Topics that share a budget: the largest gives way, and a flood costs no other topic a record or an append.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { encodeBatch } from '../../../src/batch/index.ts';
 import { Cleaner, DEFAULT_SIZES } from '../../../src/cleaner/index.ts';
 import { fairShareOf, sumOf } from '../../../src/cleaner/policy.ts';
@@ -58,7 +58,7 @@ async function logWith(topics, { logSize = 0, volumeSize = 10_000 } = {}) {
   };
 }
 
-test('the fair share fills the budget, is at least an equal part, and ignores how far the largest exceeds it', () => {
+test('the fair share fills the budget, is at least an equal part, and ignores how far the largest exceeds it', async () => {
   const property = fc.property(fc.array(fc.nat(1000), { minLength: 1 }), fc.nat(5000), (sizes, total) => {
     const share = fairShareOf(sizes, total);
     if (sumOf(sizes) <= total) return assert.equal(share, Infinity);
@@ -67,7 +67,7 @@ test('the fair share fills the budget, is at least an equal part, and ignores ho
     const flooded = sizes.map((size) => (size > share ? 1e12 : size));
     assert.equal(fairShareOf(flooded, total), share);
   });
-  fc.assert(property, { seed: SEED });
+  await fc.assert(property, { seed: SEED });
 });
 
 test('the largest topics give way, the old history among them, and then the cleaner rests', async () => {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { halves, LINE_MAX_BYTES, LineQueue } from '../../../src/client/line-queue.ts';
 
 function queueOf(maxBytes) {
@@ -17,7 +17,7 @@ function queueOf(maxBytes) {
 
 const linesIn = (taken) => taken.flatMap(({ body }) => String(body).split('\n').slice(0, -1));
 
-test('every line is kept whole and in order, or is counted in a gap at its place', () => {
+test('every line is kept whole and in order, or is counted in a gap at its place', async () => {
   const step = fc.record({ bytes: fc.integer({ min: 1, max: 60 }), takes: fc.boolean() });
   const property = (sizes, steps) => {
     const given = sizes.map((size, number) => String(number).padEnd(size, '.'));
@@ -41,7 +41,10 @@ test('every line is kept whole and in order, or is counted in a gap at its place
     assert.equal(shown.filter((line) => line === null).length, counts.dropped);
   };
   const sizes = fc.array(fc.nat(40), { maxLength: 60, size: 'max' });
-  fc.assert(fc.property(sizes, fc.array(step, { maxLength: 30 }), property), { seed: 35, numRuns: 300 });
+  await fc.assert(fc.property(sizes, fc.array(step, { maxLength: 30 }), property), {
+    seed: 35,
+    numRuns: 300,
+  });
 });
 
 test('a line without end is cut, and costs none of its neighbours', () => {

@@ -28,8 +28,8 @@ test('the lines of containerd, CRI-O and Docker', () => {
     assert.equal(parsed(line), null);
 });
 
-test('no damaged file stops a container, and none is read twice', () => {
-  fc.assert(fc.property(damagedFiles, checkDamagedFile), {
+test('no damaged file stops a container, and none is read twice', async () => {
+  await fc.assert(fc.property(damagedFiles, checkDamagedFile), {
     seed: SEED,
     numRuns: Number(process.env.RUNS ?? 100),
   });

@@ -37,8 +37,8 @@ test('the traces of real programs become their records', () => {
   }
 });
 
-test('each line is emitted once and in order, and a backlog is joined like live lines', () => {
-  fc.assert(fc.property(writes, checkJoining), { seed: SEED, numRuns: 300 });
+test('each line is emitted once and in order, and a backlog is joined like live lines', async () => {
+  await fc.assert(fc.property(writes, checkJoining), { seed: SEED, numRuns: 300 });
 });
 
 test('an indented error does not join the info line before it', () => {

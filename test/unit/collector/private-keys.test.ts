@@ -25,7 +25,7 @@ function masked(lines: string[], maskRecord = mask): string[] {
   return lines.map((line) => keys.mask(line));
 }
 
-test('each line of a key is masked, whatever surrounds it', () => {
+test('each line of a key is masked, whatever surrounds it', async () => {
   const keys = fc.record({
     label: fc.constantFrom('PRIVATE KEY', 'RSA PRIVATE KEY', 'OPENSSH PRIVATE KEY', 'PGP PRIVATE KEY BLOCK'),
     headers: fc.constantFrom([], [''], ['Proc-Type: 4,ENCRYPTED', 'DEK-Info: AES-128-CBC,0A1B', '']),
@@ -44,7 +44,7 @@ test('each line of a key is masked, whatever surrounds it', () => {
       );
     assert.deepEqual(masked(block(body)), block(body.map(() => '***')));
   };
-  fc.assert(fc.property(keys, check), { seed: SEED, numRuns: 200 });
+  await fc.assert(fc.property(keys, check), { seed: SEED, numRuns: 200 });
 });
 
 test('a key is masked around the lines of other threads, in pieces, and next to its fences', () => {
@@ -98,7 +98,7 @@ test('a token after a BEGIN line is not masked in part, which would hide its res
     assert.equal(mask(masked([BEGIN, `using ${token} now`])[1]), 'using *** now');
 });
 
-test('the mask of keys reveals nothing that the mask of records alone hides', () => {
+test('the mask of keys reveals nothing that the mask of records alone hides', async () => {
   const SECRET = 'Zq7~Zq7';
   const full = createMask({ presets: ['passwords', 'tokens'], fields: ['pin'], expressions: ['card#\\S+'] });
   const names = ['_password=', '.token: ', '-pin=', 'pwd=', '_secret":"', 'card#', '/mysql -p', '://ann:'];
@@ -114,7 +114,7 @@ test('the mask of keys reveals nothing that the mask of records alone hides', ()
       .entries())
       assert.ok(count(text) <= count(lines[at]), text);
   };
-  fc.assert(fc.property(fc.array(line, { maxLength: 3 }), check), { seed: SEED, numRuns: 300 });
+  await fc.assert(fc.property(fc.array(line, { maxLength: 3 }), check), { seed: SEED, numRuns: 300 });
 });
 
 test('a line is masked as a whole only if the two masks get in the way of each other', () => {

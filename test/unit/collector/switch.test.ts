@@ -282,6 +282,6 @@ test('the files that Docker has rotated before the known one are not read again'
   );
 });
 
-test('damaged files are read in bounded time and memory', () => {
-  fc.assert(fc.property(stateDamages, checkDamagedState), { seed: SEED, numRuns: 30 });
+test('damaged files are read in bounded time and memory', async () => {
+  await fc.assert(fc.property(stateDamages, checkDamagedState), { seed: SEED, numRuns: 30 });
 });

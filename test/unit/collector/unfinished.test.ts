@@ -22,8 +22,8 @@ function writeLong(node, text: string): void {
     write(node, text.slice(at, at + 16 * KiB), at + 16 * KiB < text.length ? 'P' : 'F');
 }
 
-test('the text of partial lines is stored once, through pauses and kills', () => {
-  fc.assert(fc.property(partialWrites, checkPartialWrites), {
+test('the text of partial lines is stored once, through pauses and kills', async () => {
+  await fc.assert(fc.property(partialWrites, checkPartialWrites), {
     seed: SEED,
     numRuns: Number(process.env.RUNS ?? 40),
   });

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { duplicatesIn, fileAt, gapsIn, keyOf, STRIPE_OFFSETS } from '../../../src/export/files.ts';
 import { ID, TOPIC_NAME } from '../../../src/lib/text.ts';
 
@@ -23,15 +23,15 @@ const anyFile = fc
     log: 'log-20260131-5f2c09ab31de',
   }));
 
-test('a name gives its file back, and that of a copy gives none', () => {
+test('a name gives its file back, and that of a copy gives none', async () => {
   const check = (file) => {
     assert.deepEqual(fileAt(keyOf(file)), file);
     assert.equal(fileAt(`${keyOf(file)}_old`), null);
   };
-  fc.assert(fc.property(anyFile, check), { seed: 1 });
+  await fc.assert(fc.property(anyFile, check), { seed: 1 });
 });
 
-test('the files that stay and their gaps hold each offset once', () => {
+test('the files that stay and their gaps hold each offset once', async () => {
   const check = (files) => {
     const kept = files.filter((file) => !file.isMarker && !duplicatesIn(files).includes(file));
     const spans = [...kept, ...gapsIn(kept, { from: 0, to: END })].sort(
@@ -39,5 +39,5 @@ test('the files that stay and their gaps hold each offset once', () => {
     );
     assert.deepEqual([...spans.map(({ from }) => from), END], [0, ...spans.map(({ to }) => to)]);
   };
-  fc.assert(fc.property(fc.array(anyFile), check), { seed: 1 });
+  await fc.assert(fc.property(fc.array(anyFile), check), { seed: 1 });
 });

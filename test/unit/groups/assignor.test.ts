@@ -1,7 +1,7 @@
 // The assignors of KIP-848, for any members, subscriptions and former assignments.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { ASSIGNORS as IN_STEPS, type Subscriber } from '../../../src/groups/assignor.ts';
 import { partitionKeys, partitionsByTopic } from '../../../src/groups/partitions.ts';
 import type { GroupTopic } from '../../../src/groups/types.ts';

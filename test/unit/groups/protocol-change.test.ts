@@ -1,7 +1,7 @@
 // A group changes its protocol while it runs. consumer-model.test.ts does this at random, with members that give up everything to join.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { JoinRequest } from '../../../src/groups/classic-member.ts';
 import {
   decodeAssignment,
@@ -115,9 +115,9 @@ test('an empty group keeps its protocol type', async () => {
     assert.deepEqual([group?.status, group?.protocolType], ['Empty', 'connect']);
 });
 
-test('metadata and assignments with any damage are read or refused', () => {
+test('metadata and assignments with any damage are read or refused', async () => {
   const valid = fc.constantFrom(BOTH, subscription(['a', 'b'], [['a', [1]]]));
-  fc.assert(
+  await fc.assert(
     fc.property(valid, fc.nat(40), fc.uint8Array({ maxLength: 4 }), fc.nat(40), (bytes, at, damage, end) => {
       const damaged = Buffer.concat([bytes.subarray(0, at), damage, bytes.subarray(at + damage.length, end)]);
       assert.ok((decodeSubscription(damaged)?.topicNames.length ?? 0) <= damaged.length);

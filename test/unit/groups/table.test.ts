@@ -1,7 +1,7 @@
 // The replicated state of groups depends on the commands and their times alone.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { Gatherer } from '../../../src/groups/gatherer.ts';
 import { inPartition } from '../../../src/groups/offsets.ts';
 import {
@@ -63,7 +63,7 @@ test('a command that cannot be read changes nothing', () => {
   assert.deepEqual([...table.ids()], []);
 });
 
-test('a table restored from a snapshot continues like the original', () => {
+test('a table restored from a snapshot continues like the original', async () => {
   const name = fc.constantFrom('a', 'b', '__proto__');
   const anyCommand: fc.Arbitrary<GroupCommand> = fc.oneof(
     fc
@@ -74,7 +74,7 @@ test('a table restored from a snapshot continues like the original', () => {
     name.map((deleteGroup) => ({ deleteGroup })),
   );
   const steps = fc.array(fc.tuple(anyCommand, fc.integer({ min: 0, max: WEEK_MS }), fc.boolean()));
-  fc.assert(
+  await fc.assert(
     fc.property(steps, (all) => {
       const original = new GroupTable();
       let restored = new GroupTable();
@@ -104,7 +104,7 @@ test('a copy and its original do not see each other’s changes', () => {
   assert.deepEqual(copy.toJSON(), saved(0, offsetOf('a')));
 });
 
-test('the table equals one that looks at every group after every command', () => {
+test('the table equals one that looks at every group after every command', async () => {
   const name = fc.constantFrom('a', 'b', 'c', 'd');
   const step = fc.record({
     group: name,
@@ -112,7 +112,7 @@ test('the table equals one that looks at every group after every command', () =>
     kind: fc.constantFrom('commit', 'commit', 'commit', 'delete topics', 'copy'),
     halfDays: fc.integer({ min: 0, max: 8 }),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { size: 'medium' }), (steps) => {
       let table = new GroupTable();
       const plain = new Map<string, { topics: Set<string> }>();
@@ -191,13 +191,13 @@ test('the commands of one turn are one batch, and a later request waits for it',
   await Promise.all([second, barrier]);
 });
 
-test('offsets are kept and deleted by partition, also across snapshots and copies', () => {
+test('offsets are kept and deleted by partition, also across snapshots and copies', async () => {
   const place = fc.record({ topic: fc.constantFrom('a', 'b'), partition: fc.nat(2) });
   const step = fc.tuple(
     fc.constantFrom('commit', 'commit', 'partition', 'topic', 'deleted', 'snapshot', 'copy'),
     place,
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 30 }), (steps) => {
       let table = new GroupTable();
       let model: CommittedOffset[] = [];

@@ -8,7 +8,7 @@ import { SEED } from '../../support/random.ts';
 
 const bearerIn = (message: string) => tokenIn('OAUTHBEARER', Buffer.from(message.replaceAll('|', '\x01')));
 
-test('the token is found among any extensions, whatever they and the header contain', () => {
+test('the token is found among any extensions, whatever they and the header contain', async () => {
   const text = fc.stringMatching(/^(auth=Bearer |[ -{]){0,12}$/);
   const pairs = fc.array(
     fc.tuple(fc.stringMatching(/^[b-zA-Z]{1,6}$/), text).map((pair) => `${pair.join('=')}|`),
@@ -16,7 +16,7 @@ test('the token is found among any extensions, whatever they and the header cont
   const header = fc.constantFrom('n,,', 'y,,', 'n,a=auth=3DBearer other,');
   const scheme = fc.constantFrom('Bearer ', 'bearer  ');
   const token = fc.stringMatching(/^[!-{]{1,40}$/);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.record({ header, before: pairs, scheme, token, after: pairs }), (one) => {
       const message = `${one.header}|${one.before.join('')}auth=${one.scheme}${one.token}|${one.after.join('')}|`;
       assert.equal(bearerIn(message), one.token);

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { Socket } from 'node:net';
 import { type TestContext, test } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { recordsOf } from '../../../src/batch/index.ts';
 import { ResponseMemory } from '../../../src/kafka/response-memory.ts';
 import { MemoryBudget } from '../../../src/memory/memory-budget.ts';
@@ -110,7 +110,10 @@ test('after clients have left at random moments, the budget is back at zero', as
     STALLED_READERS['kafka-consumer'](TOPIC.name),
     STALLED_SENDERS['kafka-producer'](400_000),
   ];
-  const visits = fc.sample(fc.tuple(fc.constantFrom(...requests), fc.nat(30)), { seed: 1, numRuns: 40 });
+  const visits = await fc.sample(fc.tuple(fc.constantFrom(...requests), fc.nat(30)), {
+    seed: 1,
+    numRuns: 40,
+  });
   const visit = async ([request, turns]: (typeof visits)[number]) => {
     using _ = new StalledClients(port, 1, request);
     for (let left = turns; left >= 0; left -= 1) await turn();
@@ -123,7 +126,7 @@ test('after clients have left at random moments, the budget is back at zero', as
 
 test('a client that leaves just before or after it gets memory keeps none', async () => {
   const steps = fc.array(fc.tuple(fc.nat(3), fc.constantFrom('small', 'large', 'sent', 'leave', 'turn')));
-  const property = fc.asyncProperty(steps, async (script) => {
+  const property = fc.property(steps, async (script) => {
     const budget = new MemoryBudget(2 * MiB);
     const clients = Array.from({ length: 4 }, () => {
       const leaving = new AbortController();

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { type Pod, type PodPatch, parseEpoch, patchRequest } from '../../../src/kubernetes/pods.ts';
 import { compare, keepsLabel, NEVER_LED, type WantedRole } from '../../../src/leadership/labels.ts';
 import { PodStore } from '../../support/pod-store.ts';
@@ -104,7 +104,7 @@ const step = fc.record({
   which: fc.nat(5),
 });
 
-test('in any order of calls, epochs never fall and only the newest leader ends up labelled', () => {
+test('in any order of calls, epochs never fall and only the newest leader ends up labelled', async () => {
   const property = fc.property(fc.array(step, { maxLength: 60, size: 'max' }), (steps) => {
     const model = new Model(NAMES);
     let epoch = 0;
@@ -131,5 +131,5 @@ test('in any order of calls, epochs never fall and only the newest leader ends u
     }
     assert.deepEqual(model.pods.labelled, [newest]);
   });
-  fc.assert(property, { numRuns: 500, seed: SEED });
+  await fc.assert(property, { numRuns: 500, seed: SEED });
 });

@@ -1,7 +1,7 @@
 // Splits bytes into lines, whatever chunks they arrive in.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { linesIn } from '../../../src/lib/lines.ts';
 
 const tooLong = (number: number): Error => new Error(`line ${number} is too long`);
@@ -20,7 +20,7 @@ async function linesOf(chunks: readonly (Buffer | string)[], maxBytes = 1000) {
 test('any bytes in any pieces: the lines joined by LF are the bytes', async () => {
   const byte = fc.oneof(fc.constantFrom(0x0a, 0x0d, 0xe2, 0x80, 0xa8), fc.integer({ min: 0, max: 255 }));
   await fc.assert(
-    fc.asyncProperty(fc.array(fc.array(byte, { maxLength: 8 }), { maxLength: 8 }), async (pieces) => {
+    fc.property(fc.array(fc.array(byte, { maxLength: 8 }), { maxLength: 8 }), async (pieces) => {
       const whole = Buffer.from(pieces.flat()).toString('latin1');
       const lines = await linesOf(pieces.map((piece) => Buffer.from(piece)));
       assert.equal(lines.map(([text, ended]) => (ended ? `${text}\n` : text)).join(''), whole);
@@ -35,7 +35,7 @@ test('any delimiter is found, wherever the pieces end', async () => {
   const text = fc.string({ unit: fc.constantFrom('a', '\n', '\0'), maxLength: 12 });
   const delimiter = fc.constantFrom('\0', '\n\n', 'a\na', 'aa\0');
   await fc.assert(
-    fc.asyncProperty(fc.array(text, { maxLength: 6 }), delimiter, async (pieces, between) => {
+    fc.property(fc.array(text, { maxLength: 6 }), delimiter, async (pieces, between) => {
       const found: string[] = [];
       for await (const { bytes } of linesIn(given(pieces), 1000, tooLong, Buffer.from(between)))
         found.push(bytes.toString());

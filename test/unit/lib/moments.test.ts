@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { parseMoment } from '../../../src/lib/moments.ts';
 
 const NOON_MS = Date.UTC(2026, 0, 31, 12);
@@ -74,8 +74,8 @@ test('a plus that a URL turned into a space is named', () => {
   assert.match(parse('2026-01-31T13:00:00 01:00').problem, /%2B/);
 });
 
-test('every time is read back from its ISO form', () => {
-  fc.assert(
+test('every time is read back from its ISO form', async () => {
+  await fc.assert(
     fc.property(fc.integer({ min: 0, max: Date.UTC(9999, 0) }), (ms) => {
       assert.deepEqual(parse(new Date(ms).toISOString()), { ms });
     }),

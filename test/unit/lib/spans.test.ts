@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { offsetsText, overlaps, unionOf, without } from '../../../src/lib/spans.ts';
 
 const span = fc.record({ from: fc.nat(20), to: fc.nat(20) });
 const listed = (spans) =>
   spans.flatMap(({ from, to }) => Array.from({ length: to - from }, (_, at) => from + at));
 
-test('spans behave as sets of offsets', () => {
+test('spans behave as sets of offsets', async () => {
   const property = fc.property(span, fc.array(span), (one, others) => {
     const all = [...new Set(listed(others))].sort((a, b) => a - b);
     const rest = listed([one]).filter((offset) => !all.includes(offset));
@@ -18,7 +18,7 @@ test('spans behave as sets of offsets', () => {
       rest.length < listed([one]).length,
     );
   });
-  fc.assert(property, { seed: Number(process.env.SEED ?? 1), numRuns: 500 });
+  await fc.assert(property, { seed: Number(process.env.SEED ?? 1), numRuns: 500 });
 });
 
 test('a text includes the last offset', () => {

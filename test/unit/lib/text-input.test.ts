@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { textIn } from '../../../src/lib/text-input.ts';
 
 async function read(bytes, chunkBytes) {
@@ -20,7 +20,7 @@ const chunkBytes = fc.integer({ min: 1, max: 9 });
 for (const [name, save] of Object.entries(SAVED))
   test(`${name} gives the text, however it is cut`, () =>
     fc.assert(
-      fc.asyncProperty(fc.string({ unit: 'grapheme' }), chunkBytes, async (text, size) => {
+      fc.property(fc.string({ unit: 'grapheme' }), chunkBytes, async (text, size) => {
         assert.equal(String(await read(save(`${text}\n${text}`), size)), `${text}\n${text}`);
       }),
       { seed: 35 },

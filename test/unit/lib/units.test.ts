@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { loggerSettings, producerSettings } from '../../../src/config.ts';
 import { bytesOf, millisecondsOf, withoutUnit } from '../../../src/lib/units.ts';
 import { NO_SIZES, NO_TIMES, SIZES, TIMES } from '../../support/units.ts';
@@ -14,10 +14,10 @@ for (const [kind, read, values, wrong] of [
     for (const text of wrong) assert.equal(read(text), null, text);
   });
 
-  test(`any text is a whole ${kind}, or none`, () => {
+  test(`any text is a whole ${kind}, or none`, async () => {
     const text = fc.string({ unit: fc.constantFrom(...'0123456789. -kKMGTiBmshd') });
     const isSound = (value) => value === null || (Number.isInteger(value) && value >= 0);
-    fc.assert(
+    await fc.assert(
       fc.property(text, (one) => isSound(read(one))),
       { numRuns: 2000 },
     );

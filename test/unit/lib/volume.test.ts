@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { isCrowded, searchShares } from '../../../src/lib/volume.ts';
 import { RESERVE_BYTES, segmentSizeOf } from '../../../src/limits.ts';
 import { SEED } from '../../support/random.ts';
@@ -59,7 +59,7 @@ function lastingStateOf({
   return { least, used };
 }
 
-test('with any settings, a full volume has room for records, new blocks and the cache', () => {
+test('with any settings, a full volume has room for records, new blocks and the cache', async () => {
   const holds = (install) => {
     const { volumeBytes, indexRatio } = install;
     const { least, used } = lastingStateOf(install);
@@ -72,10 +72,10 @@ test('with any settings, a full volume has room for records, new blocks and the 
       'the log gives way to the index',
     );
   };
-  fc.assert(fc.property(installs, holds), { seed: SEED, numRuns: 300 });
+  await fc.assert(fc.property(installs, holds), { seed: SEED, numRuns: 300 });
 });
 
-test('a log that cannot shrink takes the room of the index bit by bit, and always finds some free', () => {
+test('a log that cannot shrink takes the room of the index bit by bit, and always finds some free', async () => {
   const holds = (volumeBytes, roomShare) => {
     const roomBytes = roomShare ** 3 * volumeBytes;
     const { indexBytes, cacheBytes } = searchShares(volumeBytes, roomBytes);
@@ -84,7 +84,7 @@ test('a log that cannot shrink takes the room of the index bit by bit, and alway
     assert.ok(indexBytes >= searchShares(volumeBytes, 0.99 * roomBytes).indexBytes);
     assert.equal(indexBytes > 0, roomBytes >= Math.min(32 * MiB, volumeBytes / 256));
   };
-  fc.assert(fc.property(volumes, share(0, 100), holds), { seed: SEED, numRuns: 1000 });
+  await fc.assert(fc.property(volumes, share(0, 100), holds), { seed: SEED, numRuns: 1000 });
 });
 
 test("the chart's volume with four free segments gives the index and the cache 64 MiB each", () => {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   requiredIn,
   termFor,
@@ -80,7 +80,7 @@ describe('a pick in a query', () => {
   it('stays where it is within an expression', () =>
     assert.equal(withPicksLast('/x (a:="1" OR a:="2") y/'), '/x (a:="1" OR a:="2") y/'));
 
-  it('has the value that was clicked, whatever it contains', () => {
+  it('has the value that was clicked, whatever it contains', async () => {
     const text = fc.string({
       unit: fc.constantFrom('a', ' ', '"', '\\', '(', ')', ' OR ', ' AND ', "'", '/', 'é'),
     });
@@ -91,7 +91,7 @@ describe('a pick in a query', () => {
         assert.deepEqual(requiredIn(withPicks(rest, 'pod', values, among), 'pod'), { values, term, rest });
       }
     });
-    fc.assert(property, { seed: 1, numRuns: 500 });
+    await fc.assert(property, { seed: 1, numRuns: 500 });
   });
 });
 
@@ -106,7 +106,7 @@ describe('the term for a value', () => {
     assert.equal(termFor('ip', ['10.0.0.1']), 'ip:="10.0.0.1"');
   });
 
-  it('finds that value and no other', () => {
+  it('finds that value and no other', async () => {
     const text = fc.string({
       unit: fc.constantFrom(...'aAéÉ1 \t"\'“\\/()[]{}^$|.*?:', ' OR ', 'x{20}', '😀'),
       minLength: 1,
@@ -125,7 +125,7 @@ describe('the term for a value', () => {
         );
       }
     });
-    fc.assert(property, { seed: 1, numRuns: 200 });
+    await fc.assert(property, { seed: 1, numRuns: 200 });
   });
 
   it('narrows a message that is pasted before or after it', () => {

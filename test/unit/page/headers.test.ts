@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { withoutHeader } from '../../../src/page/headers.js';
 import { checkHeader, damagedLines, HEADERS, KLOG, TIME, TRACED } from '../../support/page-texts.ts';
 import { SEED } from '../../support/random.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { timeIn } from '../../../src/page/pasted-time.js';
 import { checkTime, TIME_DEFAULTS as DEFAULTS, damagedTimes, TIMES } from '../../support/page-texts.ts';
 import { SEED } from '../../support/random.ts';
@@ -26,13 +26,13 @@ describe('a typed or pasted time', () => {
     assert.equal(timeIn('23:50', { ...DEFAULTS, dayMs }), Date.parse('2026-01-03T23:50Z'));
   });
 
-  it('is any date that JavaScript prints', () => {
+  it('is any date that JavaScript prints', async () => {
     const form = fc.constantFrom('toISOString', 'toUTCString', 'toString');
     const property = fc.property(fc.nat(), form, (seconds, print) => {
       const ms = 1000 * seconds + Date.UTC(1980);
       assert.equal(timeIn(`firing since ${new Date(ms)[print]()}.`, DEFAULTS), ms);
     });
-    fc.assert(property, { seed: SEED, numRuns: 1000 });
+    await fc.assert(property, { seed: SEED, numRuns: 1000 });
   });
 
   it('is null after any damage, or a time that its field can hold', () =>

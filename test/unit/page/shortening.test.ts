@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { cutsOfMessage } from '../../../src/page/shortening.js';
 import { checkCuts, damagedPrefixes, PREFIXES, SPAN_ID, TRACE_ID, UUID } from '../../support/page-texts.ts';
 import { SEED } from '../../support/random.ts';

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { rmSync, statSync } from 'node:fs';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { queryRange } from '../../../src/api/loki/answers.ts';
 import { LoggerError } from '../../../src/errors.ts';
 import { Archive } from '../../../src/search/blocks/archive.ts';
@@ -482,10 +482,10 @@ test('a version that reads times differently does not bound a period', async () 
   assert.equal((await logger.search({ ...COUNTS, sinceMs: START_MS })).matches, 20);
 });
 
-test('a list of spans covers the offsets of all that were added', () => {
+test('a list of spans covers the offsets of all that were added', async () => {
   const span = fc.tuple(fc.nat(30), fc.nat(8)).map(([from, more]) => ({ from, to: from + 1 + more }));
   const has = ({ from, to }, offset) => from <= offset && offset < to;
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(span, { maxLength: 12 }), (spans) => {
       const list = new SpanList();
       const dropped = spans.flatMap((one) => list.add(one));

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { describe, it } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { termFor } from '../../../src/page/filters.js';
 import { Statistics } from '../../../src/search/aggregate/statistics.ts';
 import { decodeTimes, encodeTimes } from '../../../src/search/blocks/times.ts';
@@ -35,7 +35,7 @@ const hex = (seed, digits = 16) => createHash('sha256').update(String(seed)).dig
 describe('a block agrees with its records', () => {
   it('on queries and on the values of fields, whatever it had to give up', () =>
     fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.array(record, { minLength: 1, maxLength: 60, size: 'max' }),
         sizes,
         fc.array(query, { minLength: 40, maxLength: 40 }),
@@ -50,7 +50,7 @@ describe('a block agrees with its records', () => {
 
   it('on a whole value in its own case and in another', () =>
     fc.assert(
-      fc.asyncProperty(fc.array(line, { minLength: 1, maxLength: 12 }), sizes, async (lines, given) => {
+      fc.property(fc.array(line, { minLength: 1, maxLength: 12 }), sizes, async (lines, given) => {
         using one = await indexed(inputsOf(lines), given);
         for (const { names, values } of lines.map((text) => entryOf(text, 0)))
           for (const [at, value] of values.entries())
@@ -64,7 +64,7 @@ describe('a block agrees with its records', () => {
 
   it('on any piece of a line, as a phrase, a wildcard or an expression', () =>
     fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.array(
           fc.oneof(
             line,
@@ -160,7 +160,7 @@ describe('a block agrees with its records', () => {
     const lines = fc.array(anyLine, { minLength: 10, maxLength: 30, size: 'max' });
     const tight = { blockBytes: 6000, budgetBytesMin: 30_000, columns: 512 };
     return fc.assert(
-      fc.asyncProperty(lines, sizes, fc.nat(5), pieces, async (all, given, variant, wanted) => {
+      fc.property(lines, sizes, fc.nat(5), pieces, async (all, given, variant, wanted) => {
         // A line without a time stays JSON.
         const collected = all.map((one, n) => ({
           resource: podOf('shop', `cart-${n % 3}`),

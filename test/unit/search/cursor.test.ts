@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { decodeCursor, encodeCursor } from '../../../src/search/index.ts';
 import { CURSOR_FORMS } from '../../support/cursor-forms.ts';
 
@@ -18,7 +18,7 @@ it('a cursor by time without nanoseconds, as 0.4.0 gave it, is refused', () => {
   });
 });
 
-it('a cursor of several topics comes back whole, and is refused if a character changes', () => {
+it('a cursor of several topics comes back whole, and is refused if a character changes', async () => {
   const number = fc.maxSafeNat().map((one) => Math.max(0, one - 1));
   const cursors = fc.record(
     {
@@ -47,7 +47,7 @@ it('a cursor of several topics comes back whole, and is refused if a character c
     { noNullPrototype: true },
   );
   const scope = { patterns: ['*'] };
-  fc.assert(
+  await fc.assert(
     fc.property(cursors, fc.nat(), fc.constantFrom(...'0z-_.%'), (cursor, at, character) => {
       const text = encodeCursor(scope, cursor);
       assert.deepEqual(decodeCursor(scope, text), cursor);

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { SearchRun } from '../../../src/api/search/run.ts';
 import { recordsOf } from '../../../src/batch/index.ts';
 import { recordOf } from '../../../src/client/answers.ts';
@@ -47,7 +47,7 @@ const aggregating = (list) =>
 describe('compared with a naive scan', () => {
   it('pages have the same rows in both orders, from a logger with an index and one without in turns', () =>
     fc.assert(
-      fc.asyncProperty(
+      fc.property(
         history,
         searches,
         fc.boolean(),
@@ -81,7 +81,7 @@ describe('compared with a naive scan', () => {
 
   it('a search and what follows it have each match once', () =>
     fc.assert(
-      fc.asyncProperty(history, searched, async (past, request) => {
+      fc.property(history, searched, async (past, request) => {
         const topic = new ModelTopic(past.partitions);
         using logger = loggerOf(topic, { sizes: past.sizes });
         const later = await live(past, topic, logger);
@@ -103,7 +103,7 @@ describe('compared with a naive scan', () => {
 
   it('counts and values are the same', () =>
     fc.assert(
-      fc.asyncProperty(
+      fc.property(
         history,
         searches,
         fc.constantFrom(1, 5, 60),
@@ -196,7 +196,7 @@ describe('while the index and the log change', () => {
 
   it('rows, counts and values have each match of a naive scan once', () =>
     fc.assert(
-      fc.asyncProperty(history, fc.array(asked, { minLength: 6, maxLength: 6 }), async (past, all) => {
+      fc.property(history, fc.array(asked, { minLength: 6, maxLength: 6 }), async (past, all) => {
         const topic = new ModelTopic(past.partitions);
         using logger = loggerOf(topic, { sizes: past.sizes, sliceMs: -1 });
         const left = await live(past, topic, logger);

@@ -1,7 +1,7 @@
 // An empty answer explains a mistaken query, and says nothing about a correct one.
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { queryOf } from '../../../src/search/filter/query.ts';
 import { foreignHintOf } from '../../../src/search/query/foreign.ts';
 import { loggerOf } from '../../support/search-engine.ts';
@@ -235,7 +235,7 @@ it('any valid query can be explained, and the query of a hint is valid', async (
     ...new Set([...queries, ...queries.flatMap((one) => one.split(/\b/)), 'é', '\\', '$&']),
   );
   await fc.assert(
-    fc.asyncProperty(fc.array(piece, { maxLength: 4 }), fc.constantFrom('', ' '), async (pieces, gap) => {
+    fc.property(fc.array(piece, { maxLength: 4 }), fc.constantFrom('', ' '), async (pieces, gap) => {
       const text = pieces.join(gap);
       foreignHintOf(text);
       const { hints } = await ask(logger, text).catch((error) => {

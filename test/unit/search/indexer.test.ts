@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { OpenBlock, readBlock } from '../../../src/search/blocks/block.ts';
 import { ByteView } from '../../../src/search/byte-view.ts';
 import { queryOf } from '../../../src/search/filter/query.ts';
@@ -82,7 +82,7 @@ test('shapes spare the parser most lines, and change no byte of a block', async 
   assert.ok(parses.callCount() < lines.length / 5, `${parses.callCount()}`);
 });
 
-test('a dictionary sorts its entries by their bytes', () => {
+test('a dictionary sorts its entries by their bytes', async () => {
   const value = fc
     .array(fc.constantFrom('\0', 'a', '\xfe', 'same start'), { maxLength: 7 })
     .map((pieces) => pieces.join(''));
@@ -95,7 +95,7 @@ test('a dictionary sorts its entries by their bytes', () => {
       texts.toSorted(),
     );
   };
-  fc.assert(fc.property(fc.uniqueArray(value, { maxLength: 100, size: 'max' }), sorts), { seed: SEED });
+  await fc.assert(fc.property(fc.uniqueArray(value, { maxLength: 100, size: 'max' }), sorts), { seed: SEED });
 });
 
 test('a small block begins with the placeholders of the block that it will be joined with', async () => {

@@ -1,6 +1,6 @@
 // Both readers of JSON against JSON.parse.
 import { it } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { compareReaders, jsonText } from '../../support/json-fields.ts';
 
 const damaged = fc

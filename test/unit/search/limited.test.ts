@@ -1,13 +1,13 @@
 // A reader who may see only the lines since some time, against a naive scan, whatever the state of the index.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { history, live, loggerOf, rows, searched } from '../../support/search-engine.ts';
 import { ModelTopic, START_MS } from '../../support/search-model.ts';
 
 test('rows and counts have exactly the lines that were written and stored since then', () =>
   fc.assert(
-    fc.asyncProperty(history, searched, fc.nat(100), async (past, given, percent) => {
+    fc.property(history, searched, fc.nat(100), async (past, given, percent) => {
       const topic = new ModelTopic(past.partitions);
       using logger = loggerOf(topic, { sizes: past.sizes });
       await live(past, topic, logger);

@@ -1,7 +1,7 @@
 // The templates of line_format and label_format.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { entryOf } from '../../../src/search/fields/parse.ts';
 import { parseLogql } from '../../../src/search/index.ts';
 import { planOf } from '../../../src/search/logql/plan.ts';

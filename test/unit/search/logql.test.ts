@@ -1,7 +1,7 @@
 // Loki's answers from the engine, with and without an index, against a naive evaluator.
 import assert from 'node:assert/strict';
 import { mock, test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import * as answers from '../../../src/api/loki/answers.ts';
 import { Scans } from '../../../src/search/logql/scans.ts';
 import { Records } from '../../../src/search/records/records.ts';
@@ -26,7 +26,7 @@ const log = fc.record({
 /** Calls `check` for each of several questions about each log. */
 async function forAll(questions, check) {
   const cases = fc.tuple(log, fc.array(questions, { minLength: 10, maxLength: 10 }));
-  for (const [given, asked] of fc.sample(cases, { seed: SEED, numRuns: Math.ceil(MODEL_RUNS / 5) })) {
+  for (const [given, asked] of await fc.sample(cases, { seed: SEED, numRuns: Math.ceil(MODEL_RUNS / 5) })) {
     const topic = new ModelTopic(given.partitions);
     using logger = loggerOf(topic, {
       sliceMs: given.sliceMs,

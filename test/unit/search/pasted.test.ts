@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { entryOf } from '../../../src/search/fields/parse.ts';
 import { compileAll, queryOf } from '../../../src/search/filter/query.ts';
 import { parseQuery } from '../../../src/search/query/syntax.ts';
@@ -198,12 +198,12 @@ describe('a term on the source narrows the search', () => {
   });
 });
 
-it('reading a query as pasted text never refuses one that is valid as it is', () => {
+it('reading a query as pasted text never refuses one that is valid as it is', async () => {
   const piece = fc.constantFrom(
     ...['level:[warn TO *]', 'level:{debug TO error}', 'level:>= warn', 'level:/err or/', 'service:[a TO b]'],
     ...['service:a\\ b', 'service:(a OR b)', 'n:[1 TO 2]', 'AND', 'OR', 'NOT', 'no', 'db:', 'stock', '"a b"'],
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(piece, { minLength: 1, maxLength: 5 }), (pieces) => {
       const text = pieces.join(' ');
       try {

@@ -1,7 +1,7 @@
 // Patterns: what is masked, what is joined, what has changed, and that counts are those of a naive scan whatever the state of the index.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { patterns as lokiPatterns } from '../../../src/api/loki/answers.ts';
 import { LEVELS } from '../../../src/contract/search.ts';
 import { LoggerError } from '../../../src/errors.ts';
@@ -127,7 +127,7 @@ describe('the pattern of a line', () => {
 
   it('is the same from the index, also where that has masked or lost values', () =>
     fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.array(
           fc.oneof(
             messages,
@@ -185,10 +185,10 @@ describe('families', () => {
       assert.deepEqual(textsOf(apart), apart.toSorted());
   });
 
-  it('have each pattern in exactly the one that it fits, in any order', () => {
+  it('have each pattern in exactly the one that it fits, in any order', async () => {
     const word = fc.oneof(fc.constantFrom('a', 'b'), fc.constant('a'), fc.nat(30).map(nameOf));
     const pattern = fc.tuple(fc.constantFrom('x', 'y'), word, word).map((words) => words.join(' '));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uniqueArray(pattern, { maxLength: 150, size: 'max' }), (patterns) => {
         const families = [...familiesOf(patterns, [])];
         for (const { words, members } of families)
@@ -207,52 +207,48 @@ describe('families', () => {
 describe('the patterns of a search', () => {
   it('have the counts, trends and levels of a naive scan of their queries, with an index and without', () =>
     fc.assert(
-      fc.asyncProperty(
-        history,
-        fc.array(searched, { minLength: 3, maxLength: 3 }),
-        async (past, requests) => {
-          const topic = new ModelTopic(past.partitions);
-          using logger = loggerOf(topic, { sizes: past.sizes });
-          using bare = loggerOf(topic);
-          await live(past, topic, logger);
-          for (const [at, request] of [{ query: '', sinceMs: 0, untilMs: Infinity }, ...requests].entries()) {
-            const splitMs = at % 2 === 0 ? START_MS + 30 : 0;
-            const compared = splitMs === 0 ? null : { sinceMs: 0, untilMs: splitMs, lengthRatio: 1 };
-            const all = topic.scan(request);
-            const isLater = ({ entry }) => entry.timeMs >= splitMs;
-            for (const one of [logger, bare]) {
-              const found = await one.search({ ...request, output: outputOf({ compared }) });
-              assert.equal(found.matches, all.filter(isLater).length);
-              assert.equal(
-                found.patterns.reduce((sum, { count }) => sum + count, 0),
-                found.matches,
+      fc.property(history, fc.array(searched, { minLength: 3, maxLength: 3 }), async (past, requests) => {
+        const topic = new ModelTopic(past.partitions);
+        using logger = loggerOf(topic, { sizes: past.sizes });
+        using bare = loggerOf(topic);
+        await live(past, topic, logger);
+        for (const [at, request] of [{ query: '', sinceMs: 0, untilMs: Infinity }, ...requests].entries()) {
+          const splitMs = at % 2 === 0 ? START_MS + 30 : 0;
+          const compared = splitMs === 0 ? null : { sinceMs: 0, untilMs: splitMs, lengthRatio: 1 };
+          const all = topic.scan(request);
+          const isLater = ({ entry }) => entry.timeMs >= splitMs;
+          for (const one of [logger, bare]) {
+            const found = await one.search({ ...request, output: outputOf({ compared }) });
+            assert.equal(found.matches, all.filter(isLater).length);
+            assert.equal(
+              found.patterns.reduce((sum, { count }) => sum + count, 0),
+              found.matches,
+            );
+            for (const { query, count, before = 0, trend, level, example } of found.patterns) {
+              const { matches } = queryOf(query);
+              const own = all.filter(({ entry }) => matches(entry));
+              const later = own.filter(isLater);
+              const expected = trend.map(() => 0);
+              for (const { entry } of later)
+                expected[Math.floor((entry.timeMs - found.startTime) / found.stepMs)] += 1;
+              const highest = LEVELS.findLast((name) => later.some(({ entry }) => entry.level === name));
+              assert.deepEqual(
+                [count, before, trend, level],
+                [later.length, own.length - later.length, expected, highest],
               );
-              for (const { query, count, before = 0, trend, level, example } of found.patterns) {
-                const { matches } = queryOf(query);
-                const own = all.filter(({ entry }) => matches(entry));
-                const later = own.filter(isLater);
-                const expected = trend.map(() => 0);
-                for (const { entry } of later)
-                  expected[Math.floor((entry.timeMs - found.startTime) / found.stepMs)] += 1;
-                const highest = LEVELS.findLast((name) => later.some(({ entry }) => entry.level === name));
-                assert.deepEqual(
-                  [count, before, trend, level],
-                  [later.length, own.length - later.length, expected, highest],
-                );
-                const shown = later.find(
-                  ({ partition, offset }) => partition === example.partition && offset === example.offset,
-                );
-                assert.equal(shown.entry.level ?? undefined, highest);
-              }
-              const [first] = found.patterns;
-              if (first === undefined) continue;
-              const query = `(${request.query || '*'}) AND NOT ${first.query}`;
-              const rest = await one.search({ ...request, query, output: outputOf({ compared }) });
-              assert.equal(rest.matches, found.matches - first.count);
+              const shown = later.find(
+                ({ partition, offset }) => partition === example.partition && offset === example.offset,
+              );
+              assert.equal(shown.entry.level ?? undefined, highest);
             }
+            const [first] = found.patterns;
+            if (first === undefined) continue;
+            const query = `(${request.query || '*'}) AND NOT ${first.query}`;
+            const rest = await one.search({ ...request, query, output: outputOf({ compared }) });
+            assert.equal(rest.matches, found.matches - first.count);
           }
-        },
-      ),
+        }
+      }),
       { seed, numRuns: RUNS / 4 },
     ));
 
@@ -421,7 +417,7 @@ it("Loki's patterns match their lines with |>, and from their start, however tho
     (text) => `level=info msg=${json(text)}`,
   );
   return fc.assert(
-    fc.asyncProperty(fc.array(message, { minLength: 1, maxLength: 12 }), wrap, async (messages, lineOf) => {
+    fc.property(fc.array(message, { minLength: 1, maxLength: 12 }), wrap, async (messages, lineOf) => {
       const lines = messages.map(lineOf);
       using logger = loggerOf(topicOf(lines));
       const period = { start: `${START_MS - 1000}000000`, end: `${START_MS + 9000}000000` };

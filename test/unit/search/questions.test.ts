@@ -1,7 +1,7 @@
 // The top lines by a field, distinct counts and shares: against a naive scan, and what they read and keep in memory.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { CAPACITY, Distinct, hashOf } from '../../../src/search/aggregate/distinct.ts';
 import { Statistics } from '../../../src/search/aggregate/statistics.ts';
 import { entryOf } from '../../../src/search/fields/parse.ts';
@@ -16,7 +16,7 @@ const RANKING = { kind: 'ranking', isLowest: false, limit: 3 };
 it(`all three are those of a naive scan, whatever the state of the index, seed ${SEED}`, () => {
   const past = fc.tuple(history, measuredBatches).map(([one, batches]) => ({ ...one, batches }));
   return fc.assert(
-    fc.asyncProperty(past, past, questions, async (one, other, asked) => {
+    fc.property(past, past, questions, async (one, other, asked) => {
       const topics = [new ModelTopic(one.partitions, 'one'), new ModelTopic(other.partitions, 'other')];
       using logger = loggerOf(topics, { sizes: one.sizes });
       await live(one, topics[0], logger);

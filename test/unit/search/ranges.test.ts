@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { BlockList } from 'node:net';
 import { describe, it } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { entryOf } from '../../../src/search/fields/parse.ts';
 import { queryOf } from '../../../src/search/filter/query.ts';
 import { quantityOf } from '../../../src/search/filter/values.ts';
@@ -78,9 +78,9 @@ describe('a range finds the first values and not the second', () => {
 it('a range from a plain number to a duration is refused', () =>
   assert.throws(() => queryOf('took:[100 TO 1s]'), { code: 'invalid-query', message: /a unit/ }));
 
-it("a network has the addresses that Node's BlockList finds in it", () => {
+it("a network has the addresses that Node's BlockList finds in it", async () => {
   const of = (family, address, bits) => fc.tuple(fc.constant(family), address, address, fc.nat(bits));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(of('ipv4', fc.ipV4(), 32), of('ipv6', fc.ipV6(), 128)), ([family, a, b, bits]) => {
       for (const prefix of [bits, bits % 4]) {
         const list = new BlockList();

@@ -1,7 +1,7 @@
 // The pattern of a line of an access log needs no mask of its message. That shortcut must not change any pattern.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { maskOf } from '../../../src/search/fields/mask.ts';
 import { entryOf } from '../../../src/search/fields/parse.ts';
 import { PATTERNS } from '../../../src/search/filter/patterns.ts';

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { hash } from 'node:crypto';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { query, queryRange } from '../../../src/api/loki/answers.ts';
 import { idFilterOf } from '../../../src/search/filter/filter-id.ts';
 import { both, UNSURE } from '../../../src/search/filter/match-mask.ts';
@@ -55,7 +55,7 @@ test('the index never rules out a line that contains an id, whatever stands besi
     '%',
   );
   await fc.assert(
-    fc.asyncProperty(frames, beside, beside, async (frame, before, after) => {
+    fc.property(frames, beside, beside, async (frame, before, after) => {
       const lines = [...others, before, frame.replace('%', () => before + ID + after)];
       using one = await indexed(
         lines.map((line) => ({ value: Buffer.from(line) })),

@@ -1,7 +1,7 @@
 // A line has a source, which its content cannot change, whichever shipper has wrapped it.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { SOURCE_NAMES } from '../../../src/contract/search.ts';
 import { isEnvelope, readerOf } from '../../../src/search/fields/entry.ts';
 import { nanosInMs } from '../../../src/search/fields/nanos.ts';
@@ -282,7 +282,7 @@ describe('the index', () => {
 
   it('agrees with the records on sources and on the sizes of lines, whatever it had to give up', () =>
     fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.array(input, { minLength: 1, maxLength: 40, size: 'max' }),
         sizes,
         fc.array(query, { minLength: 10, maxLength: 10 }),

@@ -1,7 +1,7 @@
 // The rules for trouble, one story for each. Every story is searched with and without the index.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { Scans } from '../../../src/search/trouble/scans.ts';
 import { Timeline } from '../../../src/search/trouble/timeline.ts';
 import { Workloads } from '../../../src/search/trouble/workloads.ts';
@@ -344,7 +344,7 @@ describe('the list', () => {
 
   it('is not disturbed by any name or text', async () => {
     const text = fc.string({ unit: fc.constantFrom(...'a"\\* (:\n\0é😀'), minLength: 1 });
-    const property = fc.asyncProperty(text, text, async (name, line) => {
+    const property = fc.property(text, text, async (name, line) => {
       const rows = await rowsOf(looping(app(name, { namespace: name }), 600, 0, line.repeat(500)));
       assert.deepEqual(
         rows.map(({ workload, cause }) => [workload, cause.length < 500]),

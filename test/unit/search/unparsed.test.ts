@@ -1,7 +1,7 @@
 // Expressions and LogQL's `pattern` decide most lines without parsing or reading them, and never differ from the parsed record.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { readHeader } from '../../../src/batch/index.ts';
 import { USUAL_READING } from '../../../src/search/fields/reading.ts';
 import { queryOf } from '../../../src/search/filter/query.ts';
@@ -36,7 +36,7 @@ describe('an expression', () => {
 
   it("decides a pod's line as its fields do", () =>
     fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.oneof(line, fc.constantFrom(...Object.values(FORMAT_LINES).map(([text]) => text))),
         fc.array(fc.nat(300), { minLength: 8 }),
         (text, starts) => {
@@ -123,7 +123,7 @@ describe('the captures of a pattern, from the index', () => {
     const lines = fc.array(fc.oneof(text, text, wrapped, wrapped, line), { minLength: 30 });
     const sizes = fc.constantFrom({}, TIGHT, { ...TIGHT, joinedRows: 7 }, { budgetBytesMin: 1 });
     return fc.assert(
-      fc.asyncProperty(lines, sizes, fc.array(pattern, { minLength: 10 }), async (all, given, patterns) => {
+      fc.property(lines, sizes, fc.array(pattern, { minLength: 10 }), async (all, given, patterns) => {
         using one = await indexed(inputsOf(all), given);
         for (const asked of patterns) for (const label of 'abcd') checkCapture(one, asked, label);
       }),

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { MemoryBudget } from '../../../src/memory/memory-budget.ts';
 import { Admission } from '../../../src/service/admission.ts';
 
@@ -141,7 +141,7 @@ test('requests that arrive in any order all finish, within the limit', async () 
   });
   // Memory becomes short at any moment, and stops being so.
   const spare = fc.array(fc.constantFrom(0, Infinity), { minLength: 1 });
-  const property = fc.asyncProperty(fc.array(request, { maxLength: 12 }), spare, async (requests, spares) => {
+  const property = fc.property(fc.array(request, { maxLength: 12 }), spare, async (requests, spares) => {
     let checks = 0;
     const memory = Object.assign(new MemoryBudget(), { spareBytes: () => spares[checks++ % spares.length] });
     const gate = new Admission({ maxPendingRequests: 3, maxPendingBytes: 10 * MiB }, undefined, memory);

@@ -36,8 +36,8 @@ test('a JSON line stays JSON', () => {
   assert.equal(masked('{"ssn":"123","n":1}'), '{"message":"{***,\\"n\\":1}"}');
 });
 
-test('a secret is masked after any text', () => {
-  fc.assert(fc.property(splicedText, checkMasking), { seed: SEED, numRuns: 500 });
+test('a secret is masked after any text', async () => {
+  await fc.assert(fc.property(splicedText, checkMasking), { seed: SEED, numRuns: 500 });
 });
 
 test('a long record with thousands of secrets keeps its other text', () => {

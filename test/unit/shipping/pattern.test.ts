@@ -8,8 +8,8 @@ import { SEED } from '../../support/random.ts';
 const stars = (source: string, text: string, steps: number) =>
   new Pattern(source).replaceAll(text, () => '*', { steps });
 
-test('it finds the same matches and groups as re2js', () => {
-  fc.assert(fc.property(searches, checkPattern), { seed: SEED, numRuns: 1000 });
+test('it finds the same matches and groups as re2js', async () => {
+  await fc.assert(fc.property(searches, checkPattern), { seed: SEED, numRuns: 1000 });
 });
 
 test('the steps are linear, also if each match reads ahead to the end', () => {
@@ -33,9 +33,9 @@ test('a search skips to the punctuation that each match has', () => {
   assert.equal(stars('\\w{1,64}@\\w', `${word} a@b ${word}`, 50_000), `${word} * ${word}`);
 });
 
-test('it skips no match, wherever the punctuation is', () => {
+test('it skips no match, wherever the punctuation is', async () => {
   for (const source of ['.{1,3}@', '(?:a|.{3})@', '(?:a@|.b)', '(?:ab?)*@', '.{2}@?a', '.?@.?-', '(?:.-)?.@'])
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.string({ unit: fc.constantFrom(...'aaab😀😀😀@-'), minLength: 8, maxLength: 30 }),
         (text) => checkPattern([source, text]),

@@ -5,9 +5,9 @@ import { ConfigError } from '../../../src/lib/settings.ts';
 import { matchesAny, readSettings } from '../../../src/shipping/settings.ts';
 import { SEED } from '../../support/random.ts';
 
-test('a pattern matches the same names as its regular expression', () => {
+test('a pattern matches the same names as its regular expression', async () => {
   const textOf = (letters: string) => fc.string({ unit: fc.constantFrom(...letters), maxLength: 5 });
-  fc.assert(
+  await fc.assert(
     fc.property(
       textOf('ab**'),
       textOf('ab'),

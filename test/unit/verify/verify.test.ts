@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { describe, type TestContext, test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { HistoryError, type HistoryLine, reportText, verifyFiles } from '../../../src/verify/index.ts';
 import { final, header, ok, read, rows, textOf, unknown, verify, verifyText } from '../../support/history.ts';
 import { historyOf } from '../../support/history-model.ts';
@@ -193,7 +193,7 @@ describe('random histories', () => {
 
   test('a correct history is valid', async () => {
     await fc.assert(
-      fc.asyncProperty(choices, async (steps) => {
+      fc.property(choices, async (steps) => {
         const { verdict, anomalies, notes } = await verifyText(textOf(historyOf(steps)));
         assert.deepEqual([verdict, anomalies, notes], ['valid', [], []]);
       }),
@@ -204,7 +204,7 @@ describe('random histories', () => {
   for (const [name, mutate] of Object.entries(MUTATIONS))
     test(`found: ${name}`, async () => {
       await fc.assert(
-        fc.asyncProperty(choices, fc.nat(1000), async (steps, pick) => {
+        fc.property(choices, fc.nat(1000), async (steps, pick) => {
           const changed = mutate(historyOf(steps), pick);
           // If a history has nothing to change, try another one. Too many of these fail the test.
           fc.pre(changed !== null);

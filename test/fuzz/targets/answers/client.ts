@@ -1,7 +1,7 @@
 // Tests the client library against a logger that sends false responses. Each call must end, with a valid
 // result or a ClientError.
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { ClientError, LogClient, Producer } from '../../../../src/client/index.ts';
 import { ERRORS } from '../../../../src/errors.ts';
 import { type Rig, target } from '../../target.ts';

@@ -1,7 +1,7 @@
 // Tests the election against a Consul that sends false responses. Each call must end with a result of the
 // right shape or one of the election's errors.
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { ConsulCatalogEntry } from '../../../../src/consul/catalog-entry.ts';
 import { createConsulClient } from '../../../../src/consul/consul-client.ts';
 import { ConsulError, IdentityTaken, RegisterMalformed } from '../../../../src/consul/errors.ts';

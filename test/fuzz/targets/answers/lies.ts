@@ -1,5 +1,5 @@
 // Damages responses, in the same way for loggers and Consul.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { byteDamage, jsonDamage } from '../../mutate.ts';
 import type { Lie } from './liar.ts';
 

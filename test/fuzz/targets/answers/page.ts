@@ -1,7 +1,7 @@
 // Tests the status page's reads of the log against a logger that sends false responses. They must return
 // a record from the requested offset on, or end with an error.
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { pageApi, type ReadRecord } from '../../../support/page-api.ts';
 import { Teller } from '../../../support/teller.ts';
 import {

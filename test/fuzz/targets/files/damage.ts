@@ -1,7 +1,7 @@
 // Ways to damage the files of a data directory, their contents and their names. Applied to a copy in memory, which is
 // then written to a disk.
 import { crc32c } from '@node-rs/crc32';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { batchesOf } from '../../../../src/batch/index.ts';
 import { withCrc, withoutCrc } from '../../../../src/log/disk/files.ts';
 import {

@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { chmod, mkdir, mkdtemp, rm, truncate, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { batchesOf } from '../../../../src/batch/index.ts';
 import { LoggerError } from '../../../../src/errors.ts';
 import {

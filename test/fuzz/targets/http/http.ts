@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict';
 import { connect } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { recordsOf } from '../../../../src/batch/index.ts';
 import { ERRORS, type Problem } from '../../../../src/errors.ts';
 import { until } from '../../../support/until.ts';

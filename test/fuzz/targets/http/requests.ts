@@ -2,7 +2,7 @@
 // for a different reason.
 import { gzipSync, zstdCompressSync } from 'node:zlib';
 import { crc32c } from '@node-rs/crc32';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { encodeBatch } from '../../../../src/batch/index.ts';
 import { byteDamage, damageBytes, damageJson, jsonDamage } from '../../mutate.ts';
 import { BODIES, FIELDS, LOG, METHODS, NAMES, NUMBERS, PATHS, TRANSFER, TYPES, VALUES } from './words.ts';

@@ -1,6 +1,6 @@
 // Attacks the heartbeat listener, which runs on its own thread. It must keep forwarding valid heartbeats.
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { until } from '../../../support/until.ts';
 import { type Rig, target } from '../../target.ts';
 import { damageSteps, type Step, type StepDamage, stepDamage } from './frames.ts';

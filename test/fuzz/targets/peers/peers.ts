@@ -3,7 +3,7 @@
 // from the leader's batch at that offset, and the logger must keep running except after the faults on which
 // the protocol requires it to stop.
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   batchesOf,
   batchesProblem,

@@ -3,7 +3,7 @@
 // without help, each failed handshake must be counted, and valid clients must still be served.
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { until } from '../../../support/until.ts';
 import { byteDamage } from '../../mutate.ts';
 import { type Rig, target } from '../../target.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { BINARY_FILES } from '../../../support/binary-files.ts';
 import { linesIn } from '../../../support/ingest.ts';
 
@@ -8,12 +8,12 @@ const SEEDED = { seed: 35, numRuns: 300 };
 const FORM = 'application/x-www-form-urlencoded';
 const texts = (body: string | Buffer, type?: string) => linesIn(body, type).values.map(String);
 
-test('any bytes between any line ends are records, unchanged', () => {
+test('any bytes between any line ends are records, unchanged', async () => {
   const line = fc
     .uint8Array()
     .map((bytes) => Buffer.from([0x78, 0x78, ...bytes.filter((byte) => byte !== 10 && byte !== 13)]));
   const end = fc.constantFrom('\n', '\r\n', '\r', '\n\n', '\n \t\r\n');
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.tuple(line, end)), fc.boolean(), (parts, isOpen) => {
       const pieces = parts.flatMap(([bytes, ending]) => [bytes, Buffer.from(ending)]);
       const body = Buffer.concat(isOpen ? pieces.slice(0, -1) : pieces);
@@ -26,8 +26,8 @@ test('any bytes between any line ends are records, unchanged', () => {
   );
 });
 
-test('the elements of any JSON array are records, as they are written', () => {
-  fc.assert(
+test('the elements of any JSON array are records, as they are written', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.jsonValue()), fc.constantFrom(0, 2), (values, indent) => {
       const elements = values.map((value) => JSON.stringify(value, null, indent));
       assert.deepEqual(texts(` [ ${elements.join(' ,\r\n')}\n]\n`), elements);
@@ -38,7 +38,7 @@ test('the elements of any JSON array are records, as they are written', () => {
   assert.deepEqual(texts(`[${exact}]`), exact);
 });
 
-test('a line is split as an array exactly if JSON.parse takes it', () => {
+test('a line is split as an array exactly if JSON.parse takes it', async () => {
   const token = fc.constantFrom(
     ...'[]{},:"\\ 01-.eE+u',
     '"a"',
@@ -49,7 +49,7 @@ test('a line is split as an array exactly if JSON.parse takes it', () => {
     '"\\u12aF"',
     '\t',
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(token, { maxLength: 6 }), (tokens) => {
       const line = `[${tokens.join('')}]`;
       let parsed: unknown;

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { FIELDS_MAX } from '../../../../src/api/ingest/otlp/encoding.ts';
 import { JSON_ENCODING, PROTOBUF_ENCODING } from '../../../../src/api/ingest/otlp/index.ts';
 import { field, jsonRequest, logsIn, protobufRequest } from '../../../support/ingest.ts';
@@ -126,10 +126,10 @@ const { value: values } = fc.letrec<{ value: Value }>((tie) => ({
   ),
 }));
 
-test('any value can be read back exactly, and both encodings give the same record', () => {
+test('any value can be read back exactly, and both encodings give the same record', async () => {
   const exact = (_key: string, value: unknown, context?: { source?: string }) =>
     /^-?\d+$/.test(context?.source ?? '') ? BigInt(context?.source ?? '') : value;
-  fc.assert(
+  await fc.assert(
     fc.property(values, ({ json, bytes, read }) => {
       const records = fromProtobuf(protobufRequest(field(2, field(5, bytes))));
       assert.deepEqual(fromJson(jsonRequest({ body: json })), records);
@@ -149,13 +149,13 @@ test('64-bit numbers in JSON keep their digits without quotes too', () => {
   );
 });
 
-test('a number without quotes reads like one with them, wherever it stands in the request', () => {
+test('a number without quotes reads like one with them, wherever it stands in the request', async () => {
   const pairs = fc.array(fc.bigInt(-(2n ** 63n), 2n ** 63n - 1n), { maxLength: 2 }).map((numbers) => ({
     attributes: numbers.map((number) => ({ key: 'n', value: { intValue: String(number) } })),
   }));
   const few = (item) => fc.array(item, { minLength: 1, maxLength: 3 });
   const scope = fc.record({ scope: pairs, logRecords: few(pairs) });
-  fc.assert(
+  await fc.assert(
     fc.property(few(fc.record({ resource: pairs, scopeLogs: few(scope) })), (resourceLogs) => {
       const quoted = JSON.stringify({ resourceLogs });
       assert.deepEqual(fromJson(quoted.replace(/"(-?\d+)"/g, '$1')), fromJson(quoted));

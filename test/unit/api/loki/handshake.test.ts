@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { type TestContext, test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { type ClientOptions, WebSocket } from 'ws';
 import {
   assertProblem,
@@ -88,7 +88,7 @@ test('any bytes after the handshake leave no connection open', async (t) => {
   const frames = fc
     .tuple(opcodes, fc.integer({ min: 0x7e, max: 0xff }), fc.uint8Array({ maxLength: 140, size: 'max' }))
     .map(([opcode, length, rest]) => Buffer.from([opcode, length, ...rest]));
-  const leavesNothing = fc.asyncProperty(fc.array(frames), async (sent) => {
+  const leavesNothing = fc.property(fc.array(frames), async (sent) => {
     const client = new RawClient(api.port);
     client.write(RAW_HANDSHAKE);
     await until('the tail is open', () => client.text.startsWith('HTTP/1.1 101'));

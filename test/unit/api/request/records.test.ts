@@ -1,7 +1,7 @@
 // JSON bodies are read by a parser of our own. JSON.parse and encodeBatch say what is right.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { batchOfRaw, encodeElements } from '../../../../src/api/request/records.ts';
 import { encodeBatch, type RecordInput } from '../../../../src/batch/index.ts';
 import { JSON_TYPE, NDJSON } from '../../../../src/contract/index.ts';
@@ -62,8 +62,8 @@ const inAscii = (json: string): string =>
     (unit) => `\\u${unit.charCodeAt(0).toString(16).toUpperCase().padStart(4, '0')}`,
   );
 
-test('a body becomes the batch that encodeBatch makes of its records', () => {
-  fc.assert(
+test('a body becomes the batch that encodeBatch makes of its records', async () => {
+  await fc.assert(
     fc.property(elements, (given) => {
       const lines = given.map((element) => JSON.stringify(element)).join('\r\n \u00a0\n');
       for (const [type, body] of [
@@ -76,9 +76,9 @@ test('a body becomes the batch that encodeBatch makes of its records', () => {
   );
 });
 
-test('a damaged body is refused, or means what it means to JSON.parse', () => {
+test('a damaged body is refused, or means what it means to JSON.parse', async () => {
   const change = fc.tuple(fc.nat(), fc.nat(2), fc.constantFrom('', ...'"\\,:[]{}u0dn \n\0'));
-  fc.assert(
+  await fc.assert(
     fc.property(elements, fc.array(change, { minLength: 1, maxLength: 2 }), (given, changes) => {
       let body = inAscii(JSON.stringify(given.slice(0, 2)));
       for (const [at, removed, put] of changes)

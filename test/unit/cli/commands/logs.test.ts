@@ -1,7 +1,7 @@
 // dlog logs, and the habits of kubectl's users in dlog search.
 import assert from 'node:assert/strict';
 import { after, before, describe, it, test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { parseArguments } from '../../../../src/cli/arguments.ts';
 import { labelTermsOf } from '../../../../src/cli/commands/pod-query.ts';
 import { parseQuery } from '../../../../src/search/query/syntax.ts';
@@ -242,9 +242,9 @@ test('kubectl dlog is dlog logs unless it names a command, and always uses the k
     assert.throws(() => parse(line), { code: 'usage' }, line);
 });
 
-test('a selector is refused, or becomes a valid query', () => {
+test('a selector is refused, or becomes a valid query', async () => {
   const parts = fc.constantFrom(...'a|b.c/d-e|1|OR|=|==|!=|!|,| in | notin |(|)| |>|"|*|\\|:'.split('|'));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(parts, { maxLength: 8 }), (words) => {
       let terms: string[];
       try {

@@ -13,9 +13,9 @@ const text = fc
   .tuple(fc.array(piece, { maxLength: 6 }), fc.constantFrom(1, 30, 1500))
   .map(([pieces, times]) => pieces.join('').repeat(times));
 
-test('whatever pods write, an answer has at most 20 KB, and their text is only in marked lines', () => {
+test('whatever pods write, an answer has at most 20 KB, and their text is only in marked lines', async () => {
   const texts = fc.array(text, { maxLength: 12 });
-  fc.assert(
+  await fc.assert(
     fc.property(texts, texts, (rows, notes) => {
       const answer = answerOf('語\n'.repeat(500), rows.join('\n'), notes, 'usage');
       assert.ok(Buffer.byteLength(JSON.stringify(answer)) < 19_900);

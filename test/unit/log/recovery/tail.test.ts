@@ -3,7 +3,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { FIELD } from '../../../../src/batch/batch.ts';
 import { CODEC } from '../../../../src/batch/compression.ts';
 import { examineTail } from '../../../../src/log/recovery/tail.ts';
@@ -80,7 +80,7 @@ test('any wrong bytes in the last batches leave a bound that covers them, also b
     tornBytes: fc.oneof(fc.constant(0), fc.nat(1000)),
   });
   await fc.assert(
-    fc.asyncProperty(damage, async ({ at, masks, tornBytes }) => {
+    fc.property(damage, async ({ at, masks, tornBytes }) => {
       let content: Buffer = Buffer.from(log.content).fill(0, to + tornBytes);
       for (const [index, mask] of masks.entries()) content = flipped(content, at + index, mask);
       const first = log.starts.findLastIndex((start) => start <= at);

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   epochAt,
   epochsFrom,
@@ -25,11 +25,11 @@ test("the checkpoint has Kafka's format, version 0", () => {
   assert.equal(formatEpochs([]).toString(), '0\n0\n');
 });
 
-test('a checkpoint is read as it was written', () => {
+test('a checkpoint is read as it was written', async () => {
   const steps = fc.array(
     fc.record({ skipped: fc.integer({ min: 1, max: 2 ** 31 }), records: fc.nat(2 ** 40) }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(steps, (list) => {
       let [epoch, start] = [0, 0];
       const epochs = list.map(({ skipped, records }) => {

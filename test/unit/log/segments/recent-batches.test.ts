@@ -1,7 +1,7 @@
 // Compares the recent batches with a model, a plain list that drops nothing.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { releasable, release } from '../../../../src/lib/buffers.ts';
 import { RecentBatches } from '../../../../src/log/segments/recent-batches.ts';
 import { Segment } from '../../../../src/log/segments/segments.ts';
@@ -125,8 +125,8 @@ for (const [boundBytes, maxSize] of [
   [60_000, 600],
   [1_500_000, 2 * LARGE_BYTES],
 ] as const)
-  test(`keeps unwritten batches and ${boundBytes} bytes of others, with batches of up to ${maxSize}`, () => {
-    fc.assert(
+  test(`keeps unwritten batches and ${boundBytes} bytes of others, with batches of up to ${maxSize}`, async () => {
+    await fc.assert(
       fc.property(fc.array(stepOf(maxSize), { minLength: 60, maxLength: 90 }), (steps) => {
         const model = new Model(boundBytes);
         for (const one of steps) {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { OffsetIndex } from '../../../../src/log/segments/segments.ts';
 import { appendMany, freshLog } from '../../../support/log-fixture.ts';
 
@@ -38,8 +38,8 @@ describe('the offset index', () => {
 
   const holds = ({ first, last }: Placed, offset: number): boolean => first <= offset && offset <= last;
 
-  test('a lookup returns a position at or shortly before the batch', () => {
-    fc.assert(
+  test('a lookup returns a position at or shortly before the batch', async () => {
+    await fc.assert(
       fc.property(batches, fc.nat(), (sizes, pick) => {
         const { index, placed, size } = build(sizes);
         const offset = BASE + (pick % ((placed.at(-1)?.last ?? 0) - BASE + 1));
@@ -55,8 +55,8 @@ describe('the offset index', () => {
     );
   });
 
-  test('after a truncation no entry points beyond the end', () => {
-    fc.assert(
+  test('after a truncation no entry points beyond the end', async () => {
+    await fc.assert(
       fc.property(batches, fc.nat(), (sizes, pick) => {
         const { index, placed } = build(sizes);
         const { first, position } = placed[pick % placed.length] as Placed;

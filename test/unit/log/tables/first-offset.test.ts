@@ -1,7 +1,7 @@
 // Generated topics come and go on one partition number, and each begins where the others have ended.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { recordsOf } from '../../../../src/batch/index.ts';
 import { FORMAT } from '../../../../src/log/index.ts';
 import { TopicTable } from '../../../../src/log/tables/topic-table.ts';
@@ -39,7 +39,7 @@ const STEPS = ['write', 'write', 'write', 'other', 'retire', 'retire', 'delete',
 
 for (const where of ['a volume', 'a bucket'])
   test(`on ${where}, each topic has its own records at its own offsets`, async () => {
-    const property = fc.asyncProperty(
+    const property = fc.property(
       fc.array(fc.constantFrom(...STEPS), { maxLength: 40, size: 'max' }),
       async (steps) => {
         const sizes = { segmentSizeBytes: 2000 };

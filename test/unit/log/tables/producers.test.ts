@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { BatchHeader } from '../../../../src/batch/index.ts';
 import { BATCHES_PER_PRODUCER } from '../../../../src/limits.ts';
 import { withCrc } from '../../../../src/log/disk/files.ts';
@@ -176,8 +176,8 @@ function tableOf(batches: readonly Given[], table = new ProducerTable(), from = 
   return table;
 }
 
-test('any snapshot plus the later batches gives the same table as all batches', () => {
-  fc.assert(
+test('any snapshot plus the later batches gives the same table as all batches', async () => {
+  await fc.assert(
     fc.property(fc.array(given, { maxLength: 40 }), fc.nat(), (batches, at) => {
       const cut = batches.length === 0 ? 0 : at % batches.length;
       const snapshot = decodeSnapshot(encodeSnapshot(tableOf(batches.slice(0, cut)), 10 * cut));
@@ -213,9 +213,9 @@ test('alternating producers leave no garbage that needs a full collection', () =
   }
 });
 
-test('a damaged snapshot is rejected', () => {
+test('a damaged snapshot is rejected', async () => {
   const bytes = encodeSnapshot(tableOfThree(), 40);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.nat(bytes.length * 8 - 1), (bit) => {
       const damaged = Buffer.from(bytes);
       damaged[bit >> 3] = (damaged[bit >> 3] as number) ^ (1 << (bit & 7));

@@ -1,7 +1,7 @@
 // Many groups are encoded and decoded in steps, with the bytes and the meaning of plain JSON.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { atOnce } from '../../../../src/lib/turns.ts';
 import { INTERNAL_TOPIC } from '../../../../src/log/format/commands.ts';
 import { ProducerTable } from '../../../../src/log/tables/producers.ts';
@@ -22,12 +22,12 @@ function tableOf(notes: readonly string[]): TopicTable {
   return table;
 }
 
-test('no text can be taken for the end of a group', () => {
+test('no text can be taken for the end of a group', async () => {
   const piece = fc.constantFrom(',"idleSinceMs":1}', ',"groups":[', ']}', '\\', '"', ',', 'é😀', '\ud800');
   const note = fc
     .tuple(fc.array(piece), fc.nat(3_000))
     .map(([pieces, times]) => pieces.join('').repeat(times));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(note), (notes) => {
       const table = tableOf(notes);
       const json = Buffer.concat(atOnce(encodeTopics(table)));

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { realClock } from '../../../../src/lib/clock.ts';
 import { ReplicationDriver } from '../../../../src/logger/driver/index.ts';
 import {
@@ -323,9 +323,9 @@ const step = fc.record({
 const story = fc.record({ count: fc.integer({ min: 1, max: 7 }), steps: fc.array(step, { maxLength: 60 }) });
 
 describe('log time with random clocks', () => {
-  it('is never ahead of the true time because of a minority, and not behind once all clocks are known', () => {
+  it('is never ahead of the true time because of a minority, and not behind once all clocks are known', async () => {
     const tell = fc.record({ story, known: fc.boolean() });
-    fc.assert(
+    await fc.assert(
       fc.property(tell, ({ story: { count, steps }, known }) => {
         const bench = new Bench(count);
         const minority = count - (Math.floor(count / 2) + 1);
@@ -345,9 +345,9 @@ describe('log time with random clocks', () => {
     );
   });
 
-  it('is right from the start on, whichever clocks are heard and whatever the log holds', () => {
+  it('is right from the start on, whichever clocks are heard and whatever the log holds', async () => {
     const idleMs = fc.constantFrom(0, HOUR, 30 * DAY, START_MS);
-    fc.assert(
+    await fc.assert(
       fc.property(story, idleMs, fc.nat(6), ({ count, steps }, idleMs, firstWrong) => {
         const bench = new Bench(count);
         bench.lastTimestampMs = START_MS - idleMs;
@@ -367,8 +367,8 @@ describe('log time with random clocks', () => {
     );
   });
 
-  it('never goes back in the log, gains at a limited rate, and is never later than a majority’s clocks', () => {
-    fc.assert(
+  it('never goes back in the log, gains at a limited rate, and is never later than a majority’s clocks', async () => {
+    await fc.assert(
       fc.property(story, ({ count, steps }) => {
         const bench = new Bench(count);
         const majority = Math.floor(count / 2) + 1;
