@@ -123,7 +123,7 @@ for (const [what, type, body] of [
 
 test('a batch does not keep the room of a body that is mostly padding', () => {
   const { bytes } = atOnce(stepsOf(JSON_TYPE, `["a"${' '.repeat(1_000_000)}]`));
-  assert.ok(bytes.buffer.byteLength <= Buffer.poolSize);
+  assert.ok(bytes.buffer.byteLength <= Buffer.allocUnsafe(1).buffer.byteLength);
 });
 
 test('a large raw body becomes the same batch, over several turns of the event loop', async () => {

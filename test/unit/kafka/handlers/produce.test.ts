@@ -54,7 +54,10 @@ describe('Produce', () => {
       partitionData: [{ index: 0, records: [Buffer.alloc(500_000)] }],
     };
     await (await connect()).ask('Produce', 9, { ...request, topicData: [...request.topicData, refused] });
-    assert.ok((append.mock.calls[0]?.arguments[0][0]?.buffer.byteLength as number) <= Buffer.poolSize);
+    assert.ok(
+      (append.mock.calls[0]?.arguments[0][0]?.buffer.byteLength as number) <=
+        Buffer.allocUnsafe(1).buffer.byteLength,
+    );
   });
 
   test('answers once a majority has the batch, with acks=1 too', async (t) => {
