@@ -14,6 +14,9 @@ export function expandedChars(pattern: string): number {
   return chars;
 }
 
-/** Folding the case of a wide range takes milliseconds. True if the pattern may have one. */
+/**
+ * True if the pattern may fold the case of a wide range. A logger of 0.11.0 takes milliseconds to compile each such range, and
+ * matches no topic with such a pattern when it takes over a group.
+ */
 export const foldsWideRange = (pattern: string): boolean =>
   /\(\?\w*i/.test(pattern) && /\\x\{|[^ -~]/.test(pattern);

@@ -1,4 +1,4 @@
-// An RE2 expression within the memory that all expressions of the thread share. re2js 2.10 lets the automaton of each grow to 8 MiB, so a
+// An RE2 expression within the memory that all expressions of the thread share. re2js 2.14 lets the automaton of each grow to 8 MiB, so a
 // dozen live searches would fill the heap. When the budget is spent, all programs are dropped, and each is compiled again when it next runs.
 import { RE2JS } from 're2js';
 import { Automaton, type Mode } from './automaton.ts';

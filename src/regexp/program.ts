@@ -1,7 +1,7 @@
 // The program of an RE2 expression, and what it tells about the bytes of a match.
 import { BytePairs } from './byte-pairs.ts';
 
-/** These types and the numbers below are those of re2js 2.10. */
+/** These types and the numbers below are those of re2js 2.14. */
 export interface Instruction {
   readonly op: number;
   readonly out: number;

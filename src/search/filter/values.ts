@@ -184,10 +184,10 @@ function wildcardTest(parts: readonly string[], isWhole: boolean, position: numb
 /** Repetitions multiply, and re2js writes them out before their size can be asked for. */
 const REPEATED_CHARS_MAX = 100_000;
 
-/** Compiling a Unicode class is slow, and folding the case of a wide range far slower. In instructions that take as long. */
+/** Compiling a Unicode class is slow, and so is folding the case of a wide range. In instructions that take as long. */
 function classCostOf(source: string): number {
   const count = (pattern: RegExp): number => source.match(pattern)?.length ?? 0;
-  return 4 * count(/\\p/gi) + (/\(\?\w*i/.test(source) ? 50 * count(/-(?:\\x\{|[^ -~])/g) : 0);
+  return 4 * (count(/\\p/gi) + (/\(\?\w*i/.test(source) ? count(/-(?:\\x\{|[^ -~])/g) : 0));
 }
 
 function expressionTest(source: string, isWhole: boolean, position: number): ValueTest {

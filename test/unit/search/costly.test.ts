@@ -71,7 +71,7 @@ it('a query that takes too long on a record fails alone', async (t) => {
 });
 
 it('classes that take long to compile are refused', () => {
-  for (const source of ['\\pL'.repeat(1000), `(?i)${'[!-\\x{1e900}]'.repeat(50)}`])
+  for (const source of ['\\pL'.repeat(1000), `(?i)${'[!-ꙮ]'.repeat(501)}`])
     assert.throws(() => queryOf(`/${source}/`), { code: 'invalid-query', message: /too large/ });
 });
 

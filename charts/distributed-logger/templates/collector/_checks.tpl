@@ -49,8 +49,9 @@
 {{- end -}}
 
 {{/*
-Helm's regular expressions are RE2 too, so a mistake fails the upgrade and not the pods. But Go accepts more than the collector's re2js 2.10:
-repeated group names, long names of Unicode categories, and names of classes in any case. Takes (list "name of the value" "expression").
+Helm's regular expressions are RE2 too, so a mistake fails the upgrade and not the pods. But Go accepts more than the collector's re2js 2.14:
+repeated group names, long names of Unicode categories, and names of classes in any case. Groups nested more than 250 deep are not checked.
+Takes (list "name of the value" "expression").
 */}}
 {{- define "distributed-logger.checkRe2js" -}}
 {{- $withoutLiterals := regexReplaceAll `(?s)\\Q.*?(\\E|$)|\\[^pP]` (last .) "_" -}}
