@@ -13,14 +13,11 @@ const READ_BYTES = 32 * 1024 * 1024;
 
 const bufferOf = (bytes: Uint8Array): Buffer => Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
 
-/** Cells must come back as they were written: a Date would lose microseconds, and a TextDecoder a byte order mark. */
+/** Cells must come back as they were written: a Date would lose microseconds. */
 const EXACT = {
   utf8: false,
   compressors: { ZSTD: (page: Uint8Array) => zstdDecompressSync(page) },
-  parsers: {
-    timestampFromMicroseconds: (micros: bigint) => micros,
-    stringFromBytes: (bytes: Uint8Array) => bytes && bufferOf(bytes).toString(),
-  },
+  parsers: { timestampFromMicroseconds: (micros: bigint) => micros },
 };
 
 /** The reader makes a map an object, which would lose the order of its keys and the key `__proto__`. As a plain group it stays a list. */
