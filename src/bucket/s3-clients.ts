@@ -18,7 +18,7 @@ const REGION = /^[A-Za-z0-9-]{1,63}$/;
 type OnAttempt = (command: string, body: unknown) => void;
 
 /**
- * The client's own `followRegionRedirects` (3.1194) forgets the region after each request, so it sends every upload twice. Here a
+ * The client's own `followRegionRedirects` (3.1203) forgets the region after each request, so it sends every upload twice. Here a
  * bucket that names another region gets a client for it.
  */
 export class S3Clients {
