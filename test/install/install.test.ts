@@ -1,4 +1,4 @@
-// The package as users install it: from the file of `npm pack` and from git, into a project and globally, on Node 20, 22 and 26.
+// The package as users install it: from the file of `npm pack` and from git, into a project and globally, and as a clone.
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -16,11 +16,12 @@ import {
   untilGone,
 } from '../integration/stack/stack-process.ts';
 import { sharedConsul } from '../support/consul.ts';
-import { copyRepository, Machine, ROOT } from './machine.ts';
+import { copyRepository, Machine, nodeDirectory, ROOT } from './machine.ts';
 
 /** From git, npm installs the dependencies of the repository's manifest, although the bundles contain them. */
 const MAX_INSTALLED_MIB = { tarball: 19, git: 200 };
 const PACK_TIMEOUT_MS = 300_000;
+const OLD_NODE = '20.20.2';
 const ASSETS = [
   '/',
   '/page/main.js',
@@ -41,10 +42,6 @@ const LOGGING = `const pino = require(${JSON.stringify(join(ROOT, 'node_modules/
 pino(pino.transport({ target: 'distributed-logger/pino', options: { target: process.argv[2] } })).info('transported');
 `;
 
-// The install script of the package `node` then finds no package with a binary, as on a platform that has none.
-const WITHOUT_BINARY = `if (/installArchSpecificPackage/.test(process.argv[1]))
-  Object.assign(process.env, { npm_config_offline: 'true', npm_config_cache: __dirname + '/empty-cache' });
-`;
 const COMPLAINT = /unrecognized flag|^\(node:\d+\) /m;
 
 // What `npm run` adds would make npm on the machines act as if it were in this repository.
@@ -69,13 +66,12 @@ it('the tarball has no script that npm would run, or warn about, at an install',
 });
 
 it('a clone runs the main job after npm ci --omit=dev', async (t) => {
-  const machine = await Machine.make(join(root, 'clone'), 22, join(root, 'cache'));
+  const machine = await Machine.make(join(root, 'clone'));
   await machine.run('git', 'clone', '--quiet', repository, '.');
-  // This downloads Node 24, which takes longer than a start may.
   await assert.rejects(machine.run('node', 'bin/dlog.js', 'status'), /is not installed\. Run `npm ci` in /);
   await machine.run('npm', 'ci', '--omit=dev', '--prefer-offline', '--no-audit');
   assert.match(await machine.run('node', 'bin/dlog.js', '--version'), /^dlog \d/);
-  const words = ['node', 'bin/dlog.js', 'start'];
+  const words = ['npm', 'start', '--silent', '--'];
   const stack = new StackProcess(t, ['--rate', '20'], machine.environment, { words, cwd: machine.project });
   const [{ api }] = (await stack.event('ready')).loggers;
   await stack.event('record', ({ value }) => value === 'Message: 3');
@@ -86,6 +82,7 @@ it('a clone runs the main job after npm ci --omit=dev', async (t) => {
   );
   stack.child.kill('SIGTERM');
   await stack.exited;
+  assertNoComplaint(stack);
 });
 
 /** V8 and Node write their complaints to stderr, which the stack passes on as lines of the process. */
@@ -98,42 +95,33 @@ function assertNoComplaint(stack: StackProcess): void {
   assert.doesNotMatch(stack.errors, COMPLAINT);
 }
 
-it('without a binary of the package node, npm ci says so, and npm start runs on Node 26', async (t) => {
-  const machine = await Machine.make(join(root, 'no-binary'), 26, join(root, 'cache'));
-  await machine.run('git', 'clone', '--quiet', repository, '.');
-  await writeFile(join(root, 'no-binary.cjs'), WITHOUT_BINARY);
-  const install = `NODE_OPTIONS='--require ${root}/no-binary.cjs' npm ci --prefer-offline --no-audit 2>&1`;
-  assert.match(
-    await machine.run('sh', '-c', install),
-    /^npm could not install Node 24\S+ for \S+, so the scripts use your Node v26\./m,
-  );
-  assert.equal(await machine.run('npm', 'exec', '--call', 'node --version'), 'v26.15.1\n');
-  const words = ['npm', 'start', '--silent', '--'];
-  const stack = new StackProcess(t, ['--rate', '20'], machine.environment, { words, cwd: machine.project });
-  await stack.event('record', ({ value }) => value === 'Message: 3');
-  stack.child.kill('SIGTERM');
-  await stack.exited;
-  assertNoComplaint(stack);
+it('on an older Node.js, dlog says which version it requires', async () => {
+  const machine = await Machine.make(join(root, 'old'), await nodeDirectory(OLD_NODE));
+  const where = ['--global', `--prefix=${machine.prefix}`];
+  await machine.run('npm', 'install', '--prefer-offline', '--no-audit', ...where, SOURCES.tarball);
+  await assert.rejects(machine.run('dlog', 'start'), {
+    code: 78,
+    stdout: '',
+    stderr: `dlog: Node.js 26 or later is required, but this is v${OLD_NODE}. Install it from https://nodejs.org.\n`,
+  });
 });
 
 const CASES = [
-  { source: 'tarball', place: 'project', node: 22 },
-  { source: 'tarball', place: 'global', node: 20 },
-  { source: 'tarball', place: 'global', node: 26 },
-  { source: 'git', place: 'project', node: 20 },
-  { source: 'git', place: 'global', node: 22 },
+  { source: 'tarball', place: 'project' },
+  { source: 'tarball', place: 'global' },
+  { source: 'git', place: 'project' },
+  { source: 'git', place: 'global' },
 ] as const;
 
-for (const { source, place, node } of CASES)
-  describe(`from ${source}, ${place}, on Node ${node}`, () => {
+for (const { source, place } of CASES)
+  describe(`from ${source}, ${place}`, () => {
     const consul = sharedConsul();
     let machine: Machine;
     let modules: string;
     let dlog: string;
 
     before(async () => {
-      // The machines share a cache: the first one downloads Node 24.
-      machine = await Machine.make(join(root, `${source}-${place}-${node}`), node, join(root, 'cache'));
+      machine = await Machine.make(join(root, `${source}-${place}`));
       const where = place === 'global' ? ['--global', `--prefix=${machine.prefix}`] : [];
       if (place === 'project') await writeFile(join(machine.project, 'package.json'), '{}');
       await machine.run('npm', 'install', '--prefer-offline', '--no-audit', ...where, SOURCES[source]);
@@ -203,35 +191,17 @@ for (const { source, place, node } of CASES)
       t.after(() => void logger.kill('SIGKILL'));
       await machine.run(dlog, 'produce', 'served', '--url', url);
       assert.equal(await machine.run(dlog, 'tail', '--url', url, '--format', '%v'), 'served\n');
-      if (place === 'project')
-        await t.test(
-          `the client compiles, and ${node < 22 ? 'says that this Node is too old' : 'runs'}`,
-          async () => {
-            await writeFile(join(machine.project, 'application.mts'), APPLICATION);
-            const types = ['--types', 'node', '--typeRoots', join(ROOT, 'node_modules/@types')];
-            const tsc = [
-              join(ROOT, 'node_modules/typescript/bin/tsc'),
-              '--strict',
-              '--module',
-              'nodenext',
-              ...types,
-            ];
-            await machine.run(process.execPath, ...tsc, 'application.mts');
-            const ran = machine.run('node', 'application.mjs', url);
-            if (node < 22)
-              await assert.rejects(
-                ran,
-                /^Error: The client .* needs Node 22\.19 or later, and this is v20\S+$/m,
-              );
-            else assert.equal(await ran, 'imported\n');
-          },
-        );
       if (place === 'project') {
+        await t.test('the client compiles and runs', async () => {
+          await writeFile(join(machine.project, 'application.mts'), APPLICATION);
+          const tsc = join(ROOT, 'node_modules/typescript/bin/tsc');
+          const types = ['--types', 'node', '--typeRoots', join(ROOT, 'node_modules/@types')];
+          await machine.run('node', tsc, '--strict', '--module', 'nodenext', ...types, 'application.mts');
+          assert.equal(await machine.run('node', 'application.mjs', url), 'imported\n');
+        });
         await writeFile(join(machine.project, 'logging.cjs'), LOGGING);
         await machine.run('node', 'logging.cjs', url);
-        // On an older Node the transport drops the line, and the application still succeeds.
-        const last = await machine.run(dlog, 'tail', '--url', url, '-n', '1');
-        assert.equal(last.includes('"msg":"transported"'), node >= 22);
+        assert.match(await machine.run(dlog, 'tail', '--url', url, '-n', '1'), /"msg":"transported"/);
       }
       process.kill(-(logger.pid as number), 'SIGTERM');
       assert.deepEqual(await exited, [0, null]);

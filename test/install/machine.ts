@@ -1,5 +1,4 @@
-// A user's machine: an empty directory, an empty cache, and a Node of a given version with npm.
-import assert from 'node:assert/strict';
+// A user's machine: an empty directory, an empty cache, and Node.js with npm.
 import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { cp, mkdir, symlink } from 'node:fs/promises';
@@ -9,7 +8,6 @@ import { cached, run } from '../../src/stack/tools/tool.ts';
 
 export const ROOT = join(import.meta.dirname, '../..');
 const TIMEOUT_MS = 600_000;
-const NODES = { 20: '20.20.2', 22: '22.19.0', 26: '26.15.1' };
 
 export class Machine {
   /** The user's project, and the prefix of global installations. */
@@ -17,21 +15,21 @@ export class Machine {
   readonly prefix: string;
   readonly environment: Record<string, string>;
 
-  private constructor(directory: string, node: string, cache: string) {
+  private constructor(directory: string, node: string) {
     this.project = join(directory, 'project');
     this.prefix = join(directory, 'prefix');
-    // Without what `npm run` adds, which would lead to the repository's Node and settings.
+    // Without what `npm run` adds, which would lead to the repository's programs.
     const path = (process.env.PATH ?? '').split(delimiter).filter((each) => !each.includes('node_modules'));
     this.environment = {
       PATH: [join(this.prefix, 'bin'), node, ...path].join(delimiter),
-      XDG_CACHE_HOME: cache,
+      XDG_CACHE_HOME: join(directory, 'cache'),
     };
   }
 
-  static async make(directory: string, major: keyof typeof NODES, cache: string): Promise<Machine> {
-    const machine = new Machine(directory, await nodeDirectory(NODES[major]), cache);
+  /** `node` is the directory of the machine's Node.js. */
+  static async make(directory: string, node = dirname(process.execPath)): Promise<Machine> {
+    const machine = new Machine(directory, node);
     await mkdir(machine.project, { recursive: true });
-    assert.equal(await machine.run('node', '--version'), `v${NODES[major]}\n`);
     return machine;
   }
 
@@ -42,7 +40,7 @@ export class Machine {
   }
 }
 
-const nodeDirectory = (version: string): Promise<string> =>
+export const nodeDirectory = (version: string): Promise<string> =>
   cached(`machine-node-${version}`, async (cwd) => {
     const name = `node-${process.platform}-${process.arch}@${version}`;
     const archive = await run('npm', ['pack', '--silent', name], { cwd, timeoutMs: TIMEOUT_MS });
