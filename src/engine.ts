@@ -156,10 +156,6 @@ export function tuneCollector(): void {
   growHeapBy(USUAL_GROWTH_PERCENT);
   // Parallel collection of the young generation waits for threads that get no CPU time.
   setFlagsFromString('--no-parallel-scavenge');
-  // V8 also collects the young generation when its buffers reach a multiple of this size. With the default of 32, they
-  // reach the limit of the whole heap first, which starts a full collection. V8 14 (Node 25) has removed the option.
-  if (Number.parseInt(process.versions.v8, 10) < 14)
-    setFlagsFromString('--scavenger-max-new-space-capacity-mb=4');
 }
 
 /**

@@ -1,6 +1,6 @@
 // Compresses a batch that a logger has encoded itself.
 import { promisify } from 'node:util';
-import { constants, type ZstdOptions } from 'node:zlib';
+import { constants } from 'node:zlib';
 import { crc32c } from '@node-rs/crc32';
 import { free } from '../lib/buffers.ts';
 import { zstdCompress, zstdCompressSync } from '../lib/zlib.ts';
@@ -30,9 +30,7 @@ export function isFinal(batch: Buffer): boolean {
   return plainBytes >= Math.max(FINAL_MIN_BYTES, FINAL_RECORD_MIN_BYTES * batch.readInt32BE(FIELD.count));
 }
 
-/** A function, so that the client's bundle can leave it out: Node 20 must load that far enough to hear that it is too old. */
-const compress = (bytes: Buffer, options: ZstdOptions): Promise<Buffer> =>
-  promisify(zstdCompress)(bytes, options);
+const compress = promisify(zstdCompress);
 
 /** Made by zlib's threads, unless there are at most `inlineBytes`. */
 export async function zstdFrame(bytes: Buffer, tuning: Tuning, inlineBytes = 0): Promise<Buffer> {

@@ -4,7 +4,7 @@ import { writeSync } from 'node:fs';
 import { Writable } from 'node:stream';
 import { messageOf } from '../errors.ts';
 import { oneLine, withoutUserInfo } from '../lib/text.ts';
-import type { Shipper, ShipperOptions } from './shipper.ts';
+import { Shipper, type ShipperOptions } from './shipper.ts';
 
 const DEFAULT_EXIT_TIMEOUT_MS = 5000;
 /** pino throws if a transport needs ten seconds to end. */
@@ -16,31 +16,24 @@ export interface TransportOptions extends Omit<ShipperOptions, 'onProblem' | 'di
 }
 
 export default function transport(options: TransportOptions): Writable {
-  // Callbacks of one promise run in their order, so the lines keep theirs.
-  const opened = open(options).catch((error: unknown) =>
-    report(`all lines are dropped: ${messageOf(error)}`),
-  );
+  const ready = open(options);
   const stream = new Writable({
     // Back pressure would only move the lines into pino's own buffer, which has no bound.
     write(chunk: Buffer, _encoding, done) {
-      void opened.then((ready) => ready?.shipper.write(chunk));
+      ready?.shipper.write(chunk);
       done();
     },
     final(done) {
       const ended = (): void => done();
-      opened.then((ready) => ready?.shipper.close(AbortSignal.timeout(ready.timeoutMs))).then(ended, ended);
+      Promise.resolve(ready?.shipper.close(AbortSignal.timeout(ready.timeoutMs))).then(ended, ended);
     },
   });
   const flush = (done: () => void): void =>
-    void opened.then((ready) => ready?.shipper.flush(ready.timeoutMs)).then(done);
+    void Promise.resolve(ready?.shipper.flush(ready.timeoutMs)).then(done);
   return Object.assign(stream, { flush });
 }
 
-async function open(
-  options: TransportOptions,
-): Promise<{ readonly shipper: Shipper; readonly timeoutMs: number }> {
-  // Imported here because it throws on a Node that is too old for the client.
-  const { Shipper } = await import('./shipper.ts');
+function open(options: TransportOptions): { readonly shipper: Shipper; readonly timeoutMs: number } | null {
   try {
     const { exitTimeoutMs = DEFAULT_EXIT_TIMEOUT_MS, ...others } = options;
     if (!Number.isInteger(exitTimeoutMs) || exitTimeoutMs < 0)
@@ -49,8 +42,9 @@ async function open(
       shipper: new Shipper({ ...others, onProblem: report }),
       timeoutMs: Math.min(exitTimeoutMs, EXIT_TIMEOUT_MAX_MS),
     };
-  } catch (cause) {
-    throw new Error(`an option is wrong: ${messageOf(cause)}`, { cause });
+  } catch (error) {
+    report(`all lines are dropped: an option is wrong: ${messageOf(error)}`);
+    return null;
   }
 }
 

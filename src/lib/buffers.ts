@@ -1,6 +1,5 @@
 import type { Writable } from 'node:stream';
-// Node 20, on which `dlog` runs too, lacks the named export that is used below.
-import workerThreads from 'node:worker_threads';
+import { isMarkedAsUntransferable } from 'node:worker_threads';
 import type { Steps } from './turns.ts';
 
 /** Smaller buffers die young, and V8 frees them soon enough. */
@@ -16,13 +15,12 @@ export function free(bytes: Buffer): void {
   if (bytes.length === bytes.buffer.byteLength) (bytes.buffer as ArrayBuffer).transfer(0);
 }
 
-/** The same with the unused rest of its memory, unless that may be Node's pool. No other buffer may share it. */
+/** The same with the unused rest of its memory, unless that is Node's pool. No other buffer may share it. */
 export function freeWithRest(bytes: Buffer): void {
   if (bytes.length < FREED_MIN_BYTES) return;
   const { buffer } = bytes;
-  // The pool of Node 26 is larger than `poolSize`.
-  const mayBePool = buffer.byteLength === Buffer.poolSize || workerThreads.isMarkedAsUntransferable(buffer);
-  free(mayBePool ? bytes : Buffer.from(buffer));
+  // Node marks its pool, whose size may differ from `Buffer.poolSize`.
+  if (!isMarkedAsUntransferable(buffer)) free(Buffer.from(buffer));
 }
 
 /** For small buffers that wait in memory. Each would keep 64 KiB of Node's pool, of which other work has used the rest. */

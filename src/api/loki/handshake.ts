@@ -1,6 +1,6 @@
 // Turns the WebSocket handshake of the live tail into an ordinary request, so that it passes the same hooks as every request.
 
-import type { IncomingMessage, Server } from 'node:http';
+import type { IncomingMessage, Server, ServerOptions } from 'node:http';
 import type { Socket } from 'node:net';
 import { LoggerError } from '../../errors.ts';
 import { ServerResponse } from '../../lib/node-http.ts';
@@ -24,9 +24,12 @@ export function handshakeOf(raw: IncomingMessage): Buffer {
 
 /** Any other `Upgrade`, such as h2c, is ignored. */
 export function routeUpgrades(server: Server, connections: Connections): void {
-  // Before 24.9, Node would give up the connection of every request with an `Upgrade`.
-  if (!('shouldUpgradeCallback' in server)) return;
-  server.shouldUpgradeCallback = ({ method, url, headers }: IncomingMessage): boolean =>
+  // Node's types have this only as an option.
+  (server as Server & ServerOptions).shouldUpgradeCallback = ({
+    method,
+    url,
+    headers,
+  }: IncomingMessage): boolean =>
     method === 'GET' &&
     url?.split('?', 1)[0] === TAIL_ROUTE &&
     headers.upgrade?.toLowerCase() === 'websocket';

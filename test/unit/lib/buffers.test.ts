@@ -25,7 +25,7 @@ test("the rest of a buffer's memory is freed with it, unless that is Node's pool
   assert.deepEqual([own.length, pooled.length], [0, 20_000]);
 });
 
-test('a pool that is larger than Buffer.poolSize, as in Node 26, is not freed', () => {
+test('a pool that is larger than Buffer.poolSize is not freed', () => {
   const pool = Buffer.alloc(Buffer.poolSize + 64);
   markAsUntransferable(pool.buffer);
   freeWithRest(pool.subarray(0, 20_000));
