@@ -140,7 +140,7 @@ function handlerFor(proxy: string | null): NodeHttpHandler {
     proxyEnv: { HTTP_PROXY: proxy, HTTPS_PROXY: proxy },
     timeout: SILENCE_MS,
   };
-  // For the whole thread, because Node.js 24 connects to a proxy without the agent's options.
+  // For the whole thread, because Node.js 26 connects to a proxy without the agent's options.
   setDefaultAutoSelectFamilyAttemptTimeout(DISTANT_ATTEMPT_TIMEOUT_MS);
   const agent = { keepAlive: true, maxSockets: SOCKETS_MAX, ...proxied };
   return new NodeHttpHandler({

@@ -9,7 +9,7 @@ import { DISTANT_ATTEMPT_TIMEOUT_MS } from '../lib/addresses.ts';
 import { Deadline } from '../lib/deadline.ts';
 import type { Access, Dial } from './settings.ts';
 
-/** Node's default time for each address of a name but the last. The program may have changed the default. */
+/** The time for each address of a name but the last. Node's default is longer, and the program may have changed it. */
 const NEAR_ATTEMPT_TIMEOUT_MS = 250;
 
 /** The connection failed, so the request was never sent. */

@@ -13,7 +13,7 @@ export interface KafkaAddresses {
 }
 
 /**
- * For `autoSelectFamilyAttemptTimeout`. Node.js 24 abandons each address of a name but the last after 250 ms (nodejs/node#54359), which is
+ * For `autoSelectFamilyAttemptTimeout`. Node.js 26 abandons each address of a name but the last after 500 ms (nodejs/node#54359), which is
  * too soon for a distant server. This value also allows for a lost first packet, which is sent again after 1 s. But every dead address
  * delays a connection by as much, so connections on which a failover waits use `NEAR_ATTEMPTS`.
  */

@@ -1,5 +1,5 @@
-// Requests to end a program. npm and bin/dlog.js pass on a signal that a terminal or a service manager has also sent to the
-// program itself, so one request may arrive twice.
+// Requests to end a program. npm passes on a signal that a terminal or a service manager has also sent to the program itself,
+// so one request may arrive twice.
 
 /** Within this time, a second signal is the same request. */
 const SAME_REQUEST_MS = 1_000;

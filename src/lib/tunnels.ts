@@ -1,4 +1,4 @@
-// Closes the connections to a proxy that Node.js 24.24 leaves open (createConnection in lib/https.js).
+// Closes the connections to a proxy that Node.js 26 leaves open (createConnection in lib/https.js).
 import type { Agent } from 'node:http';
 import type { Duplex } from 'node:stream';
 

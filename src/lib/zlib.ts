@@ -1,6 +1,6 @@
 // The functions of node:zlib that make a stream, in a form that lets a worker thread be terminated at any time.
-// Node 24 aborts the whole process ("close before init") if a thread is terminated between the creation of a stream's native handle and
-// its initialization. So a thread marks these calls in shared memory, and `terminate` waits for the end of the current one.
+// Node.js 26.0 (but not 26.15) aborts the whole process ("close before init") if a thread is terminated between the creation of a stream's
+// native handle and its initialization. So a thread marks these calls in shared memory, and `terminate` waits for the end of the current one.
 import type { Transform } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Worker } from 'node:worker_threads';

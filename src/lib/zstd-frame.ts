@@ -1,5 +1,5 @@
-// Reads the headers of a zstd frame (RFC 8878, 3.1). Node's decoder cannot tell where a frame ends: that of 24.21 stops after the first one,
-// and that of 24.24 goes on, and ignores the first bytes of a frame that is cut off.
+// Reads the headers of a zstd frame (RFC 8878, 3.1). Node's decoder cannot tell where a frame ends: that of 26.0 stops after the first one,
+// and that of 26.15 goes on, and ignores the first bytes of a frame that is cut off.
 import type { Steps } from './turns.ts';
 
 const MAGIC = 0xfd2fb528;

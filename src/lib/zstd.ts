@@ -18,8 +18,9 @@ const REUSED_BYTES_MAX = 1024 * 1024;
 const CHUNK_BYTES_MAX = 8 * 1024 * 1024;
 
 /**
- * Node 24.21 appends this to a zstd frame that ends exactly with a chunk of output: `processCallback` and `processChunkSync` in lib/zlib.js
- * call the compressor again whenever the chunk is full. Stored data: 0.3.0 wrote such batches.
+ * Node.js 26.0 (but not 26.15) appends this to a zstd frame that ends exactly with a chunk of output: `processCallback` and
+ * `processChunkSync` in lib/zlib.js call the compressor again whenever the chunk is full.
+ * Stored data: 0.3.0 wrote such batches.
  */
 export const EMPTY_FRAME = Buffer.from('28b52ffd2000010000', 'hex');
 

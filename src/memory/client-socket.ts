@@ -15,7 +15,7 @@ const RECENT_MS = 500;
 
 interface TcpHandle extends Required<Omit<Handle, '_parent'>> {
   close(done?: () => void): void;
-  /** Closes with a reset. Node 24 leaks the descriptor if a shutdown is in progress, which libuv's `uv_tcp_close_reset` refuses. */
+  /** Closes with a reset. Node.js 26 leaks the descriptor if a shutdown is in progress, which libuv's `uv_tcp_close_reset` refuses. */
   reset(done?: () => void): void;
   readStop(): void;
   unref(): void;

@@ -56,7 +56,7 @@ export class Sender {
     const http = process.getBuiltinModule(endpoint.startsWith('https:') ? 'node:https' : 'node:http');
     const { Agent, request } = http as typeof import('node:https');
     this.#http = { request };
-    // For the whole process, because Node.js 24 connects to a proxy without the agent's options.
+    // For the whole process, because Node.js 26 connects to a proxy without the agent's options.
     setDefaultAutoSelectFamilyAttemptTimeout(DISTANT_ATTEMPT_TIMEOUT_MS);
     this.#agent = new Agent({ keepAlive: true, proxyEnv: { HTTP_PROXY: proxy, HTTPS_PROXY: proxy } });
     closingFailedTunnels(this.#agent);

@@ -1,4 +1,4 @@
-// Without the guard, the first test aborts its process within a few dozen terminations.
+// Without the guard, the first test aborts Node.js 26.0 within a few dozen terminations.
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
