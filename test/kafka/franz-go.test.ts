@@ -7,8 +7,8 @@ import { KafkaStack } from './stack.ts';
 
 const FRANZ_GO = {
   path: 'github.com/twmb/franz-go',
-  version: 'v1.22.3',
-  sum: 'h1:RHe35s34pKefMLyL+ZYJ6mQVtfFZz4zHDHVkTyACur0=',
+  version: 'v1.22.6',
+  sum: 'h1:jcKpJq+Vr1yKHyng0neftDKT09DN8wQLmm+CCbVVU4w=',
 };
 
 /** Tests that are left out, by what they need. */
