@@ -4,7 +4,7 @@ import { runGo } from './go.ts';
 import { hashOf } from './kafka.ts';
 
 const SERVER_VERSION = 'v2.15.2';
-const FOR_NODE = ['@nats-io/jetstream@3.4.0', '@nats-io/transport-node@3.4.0'];
+const FOR_NODE = ['@nats-io/jetstream@3.5.0', '@nats-io/transport-node@3.5.0'];
 const INSTALL_TIMEOUT_MS = 300_000;
 
 export const findNatsServer = (): Promise<string> =>

@@ -3,9 +3,9 @@ import { cached, run } from '../../src/stack/tools/tool.ts';
 import { hashOf, packagesOf } from './kafka.ts';
 
 const FOR_NODE = [
-  '@opentelemetry/exporter-logs-otlp-proto@0.223.3',
-  '@opentelemetry/resources@2.12.2',
-  '@opentelemetry/sdk-logs@0.223.3',
+  '@opentelemetry/exporter-logs-otlp-proto@0.303.0',
+  '@opentelemetry/resources@3.2.0',
+  '@opentelemetry/sdk-logs@3.2.0',
 ];
 const FOR_PYTHON = [
   'opentelemetry-exporter-otlp-proto-http==1.46.2',
