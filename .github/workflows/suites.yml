@@ -49,6 +49,26 @@ jobs:
         with:
           node-version: 26
       - run: npm ci
+      - if: contains(matrix.tools, 'Go')
+        uses: actions/setup-go@d8cbb8045d7f43706b9177cceb36c1f91a6644d5 # v7.1.0
+        with:
+          go-version: '1.27'
+          cache: false
+      - if: contains(matrix.tools, 'pip')
+        uses: actions/setup-python@6d4fd22b20465ccc0f7354476588e8df7c9ca0e0 # v7.1.0
+        with:
+          python-version-file: .python-version
+      - if: contains(matrix.tools, 'JDK')
+        uses: actions/setup-java@d1374f8ac74474200d16ef8ecee22c7ae7a51880 # v6.3.0
+        with:
+          distribution: temurin
+          java-version: 25
+      - if: contains(matrix.tools, 'Maven')
+        run: |
+          curl --fail --location https://repo.maven.apache.org/maven2/org/apache/maven/apache-maven/3.10.3/apache-maven-3.10.3-bin.tar.gz | tar -xz -C "$RUNNER_TEMP"
+          echo "$RUNNER_TEMP/apache-maven-3.10.3/bin" >> "$GITHUB_PATH"
+      - if: contains(matrix.tools, 'Rust')
+        run: rustup toolchain install 1.100 --profile minimal && rustup default 1.100
       - name: Install the tools that the runner lacks
         run: |
           packages=$(node scripts/tiers.ts packages "$TIER" "$SUITE")

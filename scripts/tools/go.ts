@@ -13,7 +13,7 @@ export interface GoModule {
 const go: Tool = {
   command: 'go',
   variable: 'GO_BIN',
-  install: 'Go 1.24 or later (Debian: golang-go, otherwise https://go.dev/dl)',
+  install: 'Go 1.27 or later (https://go.dev/dl)',
   sources: [],
 };
 const FETCH_TIMEOUT_MS = 600_000;

@@ -6,8 +6,10 @@ import { cached, findTool, run, type Tool } from '../../src/stack/tools/tool.ts'
 import { DISTRIBUTION, unpackPackages } from './apt.ts';
 import { runGo } from './go.ts';
 
-const KAFKA_VERSION = '4.3.1';
-const SPRING_VERSION = '4.2.0';
+const KAFKA_VERSION = '4.4.0';
+/** The release whose requests src/kafka implements. 4.4 adds ApiVersions 5 and DeleteGroups 3, which its clients do not insist on. */
+const PROTOCOL_VERSION = '4.3.2';
+const SPRING_VERSION = '4.2.1';
 const KAFKA_PYTHON_VERSION = '3.0.13';
 const KAFKA_PYTHON = `kafka-python==${KAFKA_PYTHON_VERSION}`;
 const DOWNLOAD_TIMEOUT_MS = 300_000;
@@ -16,13 +18,13 @@ const BUILD_TIMEOUT_MS = 120_000;
 const maven: Tool = {
   command: 'mvn',
   variable: 'MVN_BIN',
-  install: 'Maven (Debian: apt-get install maven)',
+  install: 'Maven 3.10 or later (https://maven.apache.org/download.cgi)',
   sources: [],
 };
 const java: Tool = {
   command: 'java',
   variable: 'JAVA_BIN',
-  install: 'a JDK, 17 or later (Debian: apt-get install default-jdk-headless)',
+  install: 'a JDK, 25 or later (https://adoptium.net)',
   sources: [],
 };
 
@@ -45,12 +47,15 @@ export type Artifact = readonly [group: string, name: string, version: string];
 const KAFKA: readonly Artifact[] = [
   ['org.apache.kafka', 'kafka_2.13', KAFKA_VERSION],
   ['org.apache.kafka', 'kafka-tools', KAFKA_VERSION],
+  // The version of SLF4J in this Kafka.
   ['org.slf4j', 'slf4j-nop', '1.7.36'],
 ];
 const STREAMS: readonly Artifact[] = [
-  ['org.apache.kafka', 'kafka-streams-examples', KAFKA_VERSION],
   ['org.apache.kafka', 'kafka-streams', KAFKA_VERSION],
+  // Maven Central has no later release. It comes last, so that Maven takes the libraries of the line above.
+  ['org.apache.kafka', 'kafka-streams-examples', '4.3.1'],
 ];
+const PROTOCOL: readonly Artifact[] = [['org.apache.kafka', 'kafka-clients', PROTOCOL_VERSION]];
 const FILE_CONNECTORS: readonly Artifact[] = [['org.apache.kafka', 'connect-file', KAFKA_VERSION]];
 const SPRING: readonly Artifact[] = [
   ['org.springframework.boot', 'spring-boot-starter-kafka', SPRING_VERSION],
@@ -100,8 +105,9 @@ export const fileConnectorJar = async (): Promise<string> =>
   );
 export const springJars = (): Promise<string> => jarsOf(`spring-kafka-${SPRING_VERSION}`, SPRING);
 
+/** The jar with the definitions of the messages. */
 export const kafkaClientJar = async (): Promise<string> =>
-  join(await kafkaJars(), `kafka-clients-${KAFKA_VERSION}.jar`);
+  join(await jarsOf(`kafka-clients-${PROTOCOL_VERSION}`, PROTOCOL), `kafka-clients-${PROTOCOL_VERSION}.jar`);
 
 export const findJava = (): Promise<string> => findTool(java);
 
