@@ -23,6 +23,8 @@ import { SEED } from '../../support/random.ts';
 const consul = sharedConsul();
 const APPENDS = 250;
 const RECORDS_AT = 61;
+/** Without this attribute, the default topic refuses a batch over HTTP, because it would discard the times. */
+const LOG_APPEND_TIME = 8;
 
 type Bytes = Buffer | null;
 /** Key and value of the record, and then of each header. */
@@ -124,7 +126,7 @@ async function send(append: Append, api: string, kafka: KafkaClient, topic: stri
     raw: () => raw,
     [JSON_TYPE]: () => JSON.stringify(records.map(elementOf)),
     [NDJSON]: () => records.map((record) => JSON.stringify(elementOf(record))).join('\n'),
-    [BATCH_TYPE]: () => withAttributes(batch, 0),
+    [BATCH_TYPE]: () => withAttributes(batch, LOG_APPEND_TIME),
   }[way]();
   const body = coding === 'identity' ? plain : coding === 'gzip' ? gzipSync(plain) : zstdCompressSync(plain);
   const fields = { 'content-type': way === 'raw' ? 'text/plain' : way, 'content-encoding': coding };
