@@ -156,6 +156,9 @@ export function tuneCollector(): void {
   growHeapBy(USUAL_GROWTH_PERCENT);
   // Parallel collection of the young generation waits for threads that get no CPU time.
   setFlagsFromString('--no-parallel-scavenge');
+  // Buffers take little room in the young generation. If that is collected only when it is 80 % full, which is the default, dead buffers
+  // reach the limit of the whole heap first, which starts a full collection.
+  setFlagsFromString('--minor-gc-task-trigger=30');
 }
 
 /**
