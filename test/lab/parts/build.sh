@@ -3,9 +3,6 @@
 
 packages=(containerd runc containernetworking-plugins etcd-server conntrack iptables ebtables socat ethtool iproute2
   buildah busybox debootstrap e2fsprogs procps openssl curl gcc libc6-dev)
-# The Collector's module needs this version of Go. Debian 12 has 1.19.
-go_minimum=1.26
-go_version=1.26.3
 
 build() {
   check_needs
@@ -14,7 +11,6 @@ build() {
   (
     flock 9
     install_packages
-    find_go
     # Downloads mostly wait, so they run beside the compiler.
     download_programs &
     compile_programs
@@ -48,16 +44,6 @@ fetch_conda() {
   node "$here/fetch.ts" "$@"
 }
 
-# Go is linked into $bin, where the tests find it too, unless the machine has a version that is new enough.
-find_go() {
-  local version
-  [ ! -x "$bin/go" ] || return 0
-  version=$(go version 2>/dev/null | grep -oE '[0-9]+\.[0-9]+' | head -n 1) || true
-  if is_at_least "${version:-0}" "$go_minimum"; then return 0; fi
-  fetch_conda "$cache/go" go-nocgo "$go_version"
-  ln -sf "$cache/go/bin/go" "$bin/go"
-}
-
 download_programs() {
   local folder
   if [ ! -x "$bin/helm" ]; then
@@ -84,6 +70,6 @@ compile_programs() {
 go_build() {
   [ ! -x "$bin/$1" ] || return 0
   say "compiling $1, which takes minutes"
-  CGO_ENABLED=0 PATH=$bin:$PATH go build -C "$here/programs/$1" -buildvcs=false -trimpath -ldflags "-s -w ${3:-}" -o "$bin/$1.tmp" "$2"
+  CGO_ENABLED=0 go build -C "$here/programs/$1" -buildvcs=false -trimpath -ldflags "-s -w ${3:-}" -o "$bin/$1.tmp" "$2"
   mv "$bin/$1.tmp" "$bin/$1"
 }

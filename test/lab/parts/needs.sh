@@ -60,7 +60,7 @@ missing_system() {
 
 missing_programs() {
   local program
-  for program in apt-get dpkg ldconfig flock nsenter setsid unshare npm; do
+  for program in apt-get dpkg ldconfig flock nsenter setsid unshare npm go; do
     command -v "$program" >/dev/null || lacks "$program on PATH"
   done
   [ -d "$project/node_modules" ] || lacks "the project's dependencies: run 'npm ci' in $project"
