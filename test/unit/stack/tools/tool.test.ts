@@ -127,7 +127,7 @@ describe('findTool', () => {
       assert.ok(error instanceof ToolMissing);
       assert.match(
         error.message,
-        /^go was not found\. Install Go 1\.24 or later .* or set GO_BIN to its path\.$/,
+        /^go was not found\. Install Go 1\.27 or later .* or set GO_BIN to its path\.$/,
       );
       return true;
     });
