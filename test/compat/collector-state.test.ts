@@ -25,6 +25,7 @@ async function setUp(t, options = {}) {
   const environment = { DLOG_TOPICS: 'pods' };
   const loggers = await Loggers.start(t, { consulUrls: consul().urls, count: 1, environment, ...options });
   const { api } = await loggers.inSync();
+  await eventually('the topic is created', async () => (await fetch(`${api}/api/v1/topics/pods`)).ok);
   const directory = mkdtempSync(join(tmpdir(), 'collector-state-'));
   const collectors = [];
   t.after(async () => {
