@@ -102,7 +102,7 @@ function samplesIn(counts: Counts): { period: Period; mayGoOn: boolean }[] {
   return Array.from(byEnd, ([last, period]) => ({
     period,
     mayGoOn: floods.some((one) => one.last === last && one.isOngoing),
-  })).slice(0, SAMPLES_MAX);
+  }));
 }
 
 /** Such a suspect waits for the others, so that floods that are over do not take the time of problems that go on. */
@@ -141,18 +141,22 @@ async function* examine(
   all.set(census.all.subarray(0, fineFrom));
   if (areErrors) ofErrors.set(census.bad.subarray(0, fineFrom));
   const counts = { bad: areErrors ? ofErrors : yield* counted(filter, recentFrom), all, timeline };
+  // Other lines shorten the usual gap, and so the pause that ends a flood. One failure can therefore outlast the flood of all failures
+  // together, which must be examined even if it ended before the period.
+  const together = { ...counts, sinceMs: Math.min(recent.sinceMs, timeline.period.sinceMs) };
   const tried = new Set<string>();
   let ended: Finding | null = null;
   const samples = samplesIn(counts);
   // A slow flood of complaints has too few lines in the time that was counted.
   const isSlow = !areErrors && sumOf(counts.bad) >= NOISE.other * sumOf(all, recentFrom);
   if (isSlow && samples.length === 0) samples.push({ period: recent, mayGoOn: true });
-  for (const { period, mayGoOn } of isEven ? samples.slice(0, 1) : samples) {
+  samples.push(...samplesIn(together).filter(({ period }) => period.untilMs <= timeline.period.sinceMs));
+  for (const { period, mayGoOn } of samples.slice(0, isEven ? 1 : SAMPLES_MAX)) {
     if (!mayGoOn && !isSlow && (hasRow || ended !== null)) break;
     for (const { lines, noise, filter: own } of usual ??
       (yield* candidatesIn(scans, workload, filter, period))) {
       const key = `${noise} ${own.words}`;
-      if (tried.has(key) || (areErrors && floodsIn(counts, noise).length === 0)) continue;
+      if (tried.has(key) || (areErrors && floodsIn(together, noise).length === 0)) continue;
       tried.add(key);
       const first = areErrors ? Math.min(fineFrom, timeline.bucketOf(period.untilMs - HOUR_MS)) : recentFrom;
       let bad = yield* counted(own, first, areErrors ? census.bad : undefined);

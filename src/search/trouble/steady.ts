@@ -20,6 +20,8 @@ export interface Counts {
   readonly bad: Series;
   readonly all: Series;
   readonly timeline: Timeline;
+  /** Floods that had ended by then are left out. By default it is the start of the period. */
+  readonly sinceMs?: number;
 }
 
 /**
@@ -194,8 +196,7 @@ class Floods {
    * the period. The newest bucket may still be filling, so it adds only its bad lines to the verdict, and the earlier ones give the shares.
    */
   #latestAt(level: number, end: number): Flood | null {
-    const { timeline } = this.#counts;
-    const { sinceMs } = timeline.period;
+    const { timeline, sinceMs = timeline.period.sinceMs } = this.#counts;
     for (let at = 0; at + 1 < this.#filled.length; at += 1) {
       const newest = this.#filled[at] as number;
       if (newest >= end) continue;

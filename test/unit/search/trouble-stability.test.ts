@@ -68,6 +68,36 @@ it('lists short bursts that repeat every few minutes as one failure, but not rar
   assert.deepEqual(await storiesIn(stories, 20 * MINUTE, 0, 130), { short: 'o', longer: 'o' });
 });
 
+it('lists a failure that outlasts the flood of all errors for as long as its own end is in the period', async () => {
+  // The times, in seconds from the first, are those of an operator of OpenShift while its API server restarted.
+  const early = [0, 26, 52, 182, 208, 234, 346, 458, 505];
+  const late = [872, 898, 1106, 1132, 1158, 1393];
+  const others = [302, 464, 512];
+  const firstMs = END_MS - (END_MS % 3_600_000) - 3_600_000 + 566_000;
+  const failed = (name: string, lateText: (at: number) => string) => {
+    const story = new PodStory(name, firstMs).every(30, 10 * MINUTE, -40 * MINUTE, 'INFO served');
+    for (const at of early) story.writes(-at, refused());
+    for (const at of others) story.writes(-at, 'ERROR reconciliation was given up');
+    for (const at of late) story.writes(-at, lateText(at));
+    return story;
+  };
+  const refused = () => 'ERROR cannot get the lock: dial api:443: connection refused';
+  const stories = [failed('lasting', refused), failed('over', () => 'ERROR no such customer')];
+  stories[1].writes(-480, refused());
+  using logger = loggerWith(stories, LARGE_BLOCKS);
+  await logger.index();
+  const endsAt = async (since: number, until: number) => {
+    const rows = await listerOf(logger, 1000 * (until - since))(firstMs + 1000 * until);
+    return Object.fromEntries(
+      rows.map(({ workload, ended }) => [workload, ended && (ended - firstMs) / 1000]),
+    );
+  };
+  assert.deepEqual(await endsAt(-1500, 2100), { lasting: 1394, over: 514 });
+  assert.deepEqual(await endsAt(1200, 2100), { lasting: 1394 });
+  assert.deepEqual(await endsAt(1400, 2100), {});
+  assert.deepEqual(await endsAt(600, 1420), { lasting: undefined });
+});
+
 it('lists a silence from its tenth minute on, and never a namespace that fell silent as a whole', async () => {
   const random = new Random(SEED);
   const silent = (name: string, namespace: string, endMs: number, minutes: number) =>
