@@ -13,7 +13,7 @@ import { followsBoot, losses } from './losses.ts';
 import { outages } from './outages.ts';
 import { ranked, rankOf } from './ranking.ts';
 import { failedRequests } from './requests.ts';
-import type { Finding, Suspicion } from './rule.ts';
+import { type Finding, SAME_TROUBLE_MS, type Suspicion } from './rule.ts';
 import { CutShort, Scans, type Sliced } from './scans.ts';
 import { silence } from './silence.ts';
 import { stuck } from './stuck.ts';
@@ -43,8 +43,6 @@ const LAG_MS_MAX = MINUTE_MS;
 /** Of the time that is left, a workload may take this share before the others have had their turn. */
 const TURN_SHARE = 0.25;
 const ROLLOUT_BEFORE_MS = 30 * MINUTE_MS;
-/** Findings that began within this time probably have one cause. */
-const SAME_TROUBLE_MS = 5 * MINUTE_MS;
 /** After so long without any line, the collectors may be what is broken. */
 const STALE_MS = 10 * MINUTE_MS;
 

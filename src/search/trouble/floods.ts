@@ -2,16 +2,17 @@
 import { grouped } from '../../lib/text.ts';
 import type { Period } from '../protocol/types.ts';
 import { commonCauseOf, isClientsFault, isOutage, isTransient, speaksOfFailure } from './cause.ts';
-import { OWN_LINES } from './events.ts';
+import { FAILED_RUNS, OWN_LINES } from './events.ts';
 import { errorCountsOf, type Failure, failuresIn, seriesOf } from './failures.ts';
 import type { LineFilter } from './line-filter.ts';
 import type { Line } from './lines.ts';
-import type { Finding, Rule } from './rule.ts';
+import { type Finding, type Rule, SAME_TROUBLE_MS } from './rule.ts';
 import type { Scans, Sliced } from './scans.ts';
 import { type Counts, type Flood, floodsIn, NOISE } from './steady.ts';
 import { mayFlood } from './suspects.ts';
-import { BEFORE_PERIOD_MS, HOUR_MS, type Series, sumOf, type Timeline } from './timeline.ts';
-import type { Workload } from './workloads.ts';
+import { BEFORE_PERIOD_MS, HOUR_MS, MINUTE_MS, type Series, sumOf, type Timeline } from './timeline.ts';
+import { REPEATS_MIN } from './urgency.ts';
+import { isJob, type Workload } from './workloads.ts';
 
 const ERRORS = { query: `${OWN_LINES} AND level:>=error` };
 export const COMPLAINTS = { query: `${OWN_LINES} AND (level:warn OR NOT level:>=trace)`, onlyFailures: true };
@@ -51,6 +52,26 @@ export async function* beginOf(
 ): Sliced<number> {
   const times = yield* scans.timesOf({ workload, ...filter, period: timeline.periodOf(first, first) });
   return times?.firstMs ?? timeline.startMsOf(first);
+}
+
+/**
+ * A flood that began with a crash loop and has no line after its last exit is that loop's output. The rule for crashes knows whether the
+ * loop goes on, so the flood does not wait for another line. Otherwise it would keep the alert firing for minutes after a rollback.
+ */
+export async function* endedIfOfLoop(
+  scans: Scans,
+  workload: Workload,
+  timeline: Timeline,
+  flood: Flood,
+): Sliced<Flood> {
+  if (!flood.isOngoing || isJob(workload) || workload.series.crashes === undefined) return flood;
+  const period = timeline.periodOf(flood.first, timeline.length - 1);
+  const exits = yield* scans.timesOf({ workload, query: FAILED_RUNS, period });
+  // Replicas that exit together are no loop.
+  if (exits === null || exits.count < REPEATS_MIN || exits.lastMs - exits.firstMs < MINUTE_MS) return flood;
+  const isOfLoop =
+    exits.firstMs < period.sinceMs + SAME_TROUBLE_MS && exits.lastMs >= timeline.startMsOf(flood.last);
+  return { ...flood, isOngoing: !isOfLoop };
 }
 
 export const mostly = (lines: readonly Line[], test: (line: Line) => boolean): boolean =>
@@ -167,11 +188,12 @@ async function* examine(
         bad = yield* counted(own, 0);
       }
       const isTelling = mostly(lines, speaksOfFailure);
-      const [flood] = floodsIn(
+      const [found] = floodsIn(
         { ...counts, bad },
         noise,
         (one) => isTelling || one.perMinute >= PER_MINUTE_MIN,
       );
+      const flood = found && (yield* endedIfOfLoop(scans, workload, timeline, found));
       if (flood === undefined || (ended !== null && !flood.isOngoing)) continue;
       const since = yield* beginOf(scans, workload, timeline, flood, own);
       const finding = { ...linesDraftOf(filter, flood, timeline), since, ...commonCauseOf(lines) };

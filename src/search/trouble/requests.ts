@@ -5,7 +5,7 @@ import { type Cause, causeOf, commonCauseOf, isOutage, speaksOfFailure } from '.
 import type { CountPlan, Values } from './counter.ts';
 import { CRASHES, OWN_LINES } from './events.ts';
 import { type Failure, failuresIn, seriesOf } from './failures.ts';
-import { beginOf, draftOf, LINES_READ, mostly, percentOf } from './floods.ts';
+import { beginOf, draftOf, endedIfOfLoop, LINES_READ, mostly, percentOf } from './floods.ts';
 import type { LineFilter } from './line-filter.ts';
 import type { Line } from './lines.ts';
 import type { Finding, Suspicion } from './rule.ts';
@@ -218,7 +218,7 @@ export function failedRequests(workload: Workload, timeline: Timeline): Suspicio
           ownCauseOf(lines) ??
           (yield* otherCauseOf(scans, workload, timeline, flood, since, request)) ??
           requestCauseOf(request, lines);
-        return { ...findingOf(flood, fine), since, ...cause };
+        return { ...findingOf(yield* endedIfOfLoop(scans, workload, fine, flood), fine), since, ...cause };
       }
       return null;
     },

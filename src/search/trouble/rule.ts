@@ -1,8 +1,11 @@
 // A rule finds one kind of trouble in two steps. It first looks only at a workload's counts, and reads lines only if those are suspicious.
 import type { TroubleRow, Urgency } from '../../contract/trouble.ts';
 import type { Scans, Sliced } from './scans.ts';
-import type { Timeline } from './timeline.ts';
+import { MINUTE_MS, type Timeline } from './timeline.ts';
 import type { Workload } from './workloads.ts';
+
+/** Findings that began within this time probably have one cause. */
+export const SAME_TROUBLE_MS = 5 * MINUTE_MS;
 
 /** What a rule knows of a row. */
 export interface Finding

@@ -2,7 +2,19 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { PodStory } from '../../support/pod-story.ts';
-import { ageOf, app, END_MS, HOUR, job, loggerWith, MINUTE, rowOf, rowsOf } from '../../support/trouble.ts';
+import {
+  access,
+  ageOf,
+  app,
+  END_MS,
+  HOUR,
+  job,
+  loggerWith,
+  looping,
+  MINUTE,
+  rowOf,
+  rowsOf,
+} from '../../support/trouble.ts';
 import { linesIn, listerOf, momentsOf, stabilityOf } from '../../support/trouble-stability.ts';
 
 const DAY = 24 * HOUR;
@@ -177,6 +189,40 @@ describe('as time passes', () => {
       assert.deepEqual(await courseOf(story, HOUR - 1, HOUR - 899, 90), [urgency]);
       assert.deepEqual(await courseOf(story, HOUR - 901, 99, 400), ['ended']);
     });
+});
+
+describe('the failures that a crash loop prints', () => {
+  const ERROR = "ERROR cannot load the rates: KeyError: 'CHF'";
+  const OTHER = 'ERROR dial offers:80: connection refused';
+  /** Its last exit is five minutes ago, and its pod is deleted after that. */
+  const rolledBack = (story: PodStory, ...lines: string[]) =>
+    looping(story, HOUR, 200, ...lines).is(290, 'deleted');
+  const stateOf = async (story: PodStory, seconds = HOUR) =>
+    (await rowsOf(story, { seconds })).map(({ kind, ended }) => `${kind} ${ended ? 'ended' : 'goes on'}`);
+
+  for (const line of [ERROR, 'WARN dial rates:80: connection refused', access(503)])
+    it(`end with the loop, in a period of any length: ${line}`, async () => {
+      assert.deepEqual(await courseOf(rolledBack(app(), line), 8 * MINUTE, -400, 90), ['critical', 'ended']);
+      assert.deepEqual(await stateOf(rolledBack(app(), line), 2 * MINUTE), []);
+    });
+
+  for (const [name, story] of Object.entries({
+    'they began long before the loop': app().every(5 * MINUTE, 2 * HOUR, HOUR, ERROR),
+    'another pod still prints them': app().writes(100, ERROR),
+    'they are another failure': app().every(4 * MINUTE, HOUR - 20, 0, OTHER),
+  }))
+    it(`go on if ${name}`, async () =>
+      assert.deepEqual(await stateOf(rolledBack(story, ERROR)), ['errors goes on']));
+
+  it('go on in a CronJob whose retries succeed', async () => {
+    const story = looping(job(), HOUR, 200, ERROR).completes(280);
+    assert.deepEqual(await stateOf(story), ['errors goes on']);
+  });
+
+  it('go on if replicas only exited together', async () => {
+    const story = pods([42, 41, 40], (one, ago) => one.exits(ago, 1).is(20, 'deleted'));
+    assert.deepEqual(await stateOf(story.every(15, 240, 40, ERROR)), ['errors goes on']);
+  });
 });
 
 describe('the cause of a report without levels', () => {
