@@ -13,7 +13,7 @@ export async function tool(name: string, args: readonly string[], input = ''): P
     ...JVM_OPTIONS,
     '-cp',
     `${await kafkaJars()}/*`,
-    name.startsWith('kafka.') ? name : `org.apache.kafka.tools.${name}`,
+    `org.apache.kafka.tools.${name}`,
     ...args,
   ];
   const options = { timeout: TIMEOUT_MS, maxBuffer: MAX_OUTPUT_BYTES };

@@ -105,7 +105,7 @@ test("Kafka's command line tools", { timeout: 10 * TIMEOUT_MS }, async (t) => {
     const asEntity = [...server, '--entity-type', 'topics', '--entity-name', 'wide'];
     await tool('TopicCommand', [...onWide, '--create', '--partitions', '2']);
     await tool('TopicCommand', [...onWide, '--alter', '--partitions', '3']);
-    await tool('kafka.admin.ConfigCommand', [...asEntity, '--alter', '--add-config', 'segment.ms=5000']);
+    await tool('ConfigCommand', [...asEntity, '--alter', '--add-config', 'segment.ms=5000']);
     assert.match(
       await tool('TopicCommand', [...onWide, '--describe']),
       /PartitionCount: 3\s.*segment\.ms=5000/,
@@ -146,7 +146,8 @@ test('docs/internals/on-disk-format.md', async () => {
   // The tool fails at the zeros after the last record, as the page says.
   await assert.rejects(runPage('docs/internals/on-disk-format.md'), ({ message }: Error) => {
     assert.match(message, /^baseOffset: 0 .* isvalid: true$/m);
-    assert.match(message, /^\| offset: 0 .* payload: Message: 1$/m);
+    assert.match(message, /^\| offset: 0 .* payload: \{"format":9\b/m);
+    assert.match(message, /^\| offset: 1 .* payload: Message: 1$/m);
     assert.match(message, /CorruptRecordException: Found record size 0 smaller than minimum record overhead/);
     return true;
   });
