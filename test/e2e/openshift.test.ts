@@ -1,5 +1,5 @@
 // Installs the chart as OpenShift runs it: under the restricted standard, with a user and group that no image
-// knows. The loggers' pods also get an init container, a shared volume and a sidecar. Kafka's clients share the installation.
+// knows. The loggers' pods also get an init container, a shared volume and the chart's example of a sidecar. Kafka's clients share the installation.
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { after, before, describe } from 'node:test';
@@ -10,7 +10,7 @@ import { RESTRICTED } from '../support/kube-secure-stack.ts';
 import { CHART, defaults, IMAGE, RECOVERY_MS, Stack } from '../support/kube-stack.ts';
 import { storySteps } from '../support/kube-story.ts';
 import { merged, type Values } from '../support/values.ts';
-import { kafkaSteps, kafkaValues } from './openshift/kafka.ts';
+import { APP_SECRET, kafkaSteps, kafkaValues } from './openshift/kafka.ts';
 
 /** An id from a namespace's range. OpenShift's admission fills it in where the chart leaves the field out. */
 const ID = 1_000_650_000;
@@ -24,11 +24,13 @@ const shared = [{ name: 'shared', mountPath: '/shared' }];
 async function values(): Promise<Values> {
   const openshift = await readFile(`${CHART}/ci/openshift-values.yaml`, 'utf8');
   const admitted = openshift.replace(/^( +runAsGroup:) null$/gm, '$1 0').replaceAll('null', String(ID));
+  const { logger: example } = parse(await readFile(`${CHART}/ci/sidecar-values.yaml`, 'utf8'));
+  const token = { ...example.volumes[0], secret: { secretName: APP_SECRET } };
   return merged(merged(parse(admitted) as Values, defaults), {
     ...(await kafkaValues()),
     logger: {
       podLabels: { team: 'blue' },
-      volumes: [{ name: 'shared', emptyDir: {} }],
+      volumes: [{ name: 'shared', emptyDir: {} }, token],
       volumeMounts: shared,
       extraInitContainers: [
         {
@@ -38,7 +40,7 @@ async function values(): Promise<Values> {
           volumeMounts: shared,
         },
       ],
-      extraContainers: [{ ...added, name: SIDECAR, args: ['dist/cli/main.js', 'tail', '--follow'] }],
+      extraContainers: [{ ...example.extraContainers[0], name: SIDECAR, image: IMAGE }],
     },
     consul: { extraConfig: { log_level: 'DEBUG' } },
     extraObjects: [
@@ -82,7 +84,7 @@ describe('the chart as OpenShift runs it', () => {
     assert.ok(follower);
     await eventually('the sidecar prints a number', RECOVERY_MS, async () => {
       const printed = await stack.namespace.kubectl(['logs', follower.name, `--container=${SIDECAR}`]);
-      return /^Message: \d+$/m.test(printed) ? true : undefined;
+      return /"value":"Message: \d+"/.test(printed) ? true : undefined;
     });
     assert.match(await stack.namespace.kubectl(['logs', stack.consulSet]), /\[DEBUG\]/);
     await stack.namespace.kubectl(['get', 'configmap', 'extra-dlog']);

@@ -8,6 +8,7 @@ import { longestGapMs } from '../../support/kube-numbers.ts';
 import { IMAGE, NAME, RECOVERY_MS, type Row, type Stack } from '../../support/kube-stack.ts';
 import type { Step } from '../../support/kube-story.ts';
 
+export const APP_SECRET = `${NAME}-generated-app-token`;
 const TOPIC = 'numbers';
 const COUNT = 300;
 const PAUSE_MS = 50;
@@ -50,6 +51,7 @@ const clientPod = (bootstrap: string): object => ({
         image: IMAGE,
         imagePullPolicy: 'IfNotPresent',
         args: ['/client/client.mjs', bootstrap, TOPIC, String(COUNT), String(PAUSE_MS)],
+        env: [{ name: 'TOKEN', valueFrom: { secretKeyRef: { name: APP_SECRET, key: 'token' } } }],
         securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: ['ALL'] } },
         volumeMounts: [{ name: 'client', mountPath: '/client' }],
       },
@@ -82,7 +84,7 @@ export function kafkaSteps(step: Step, installed: () => Stack): void {
     const outside = ['kafka', 'check', `${await nodeAddress()}:${NODE_PORTS.replace('{ordinal}', '0')}`];
     // DNS and each node's routes learn of a ready pod a moment after Helm does.
     const reports = await eventually('both checks pass', RECOVERY_MS, async () => {
-      const { code, output, errors } = await runCli(outside);
+      const { code, output, errors } = await runCli(outside, { environment: { DLOG_TOKEN: stack.token } });
       assert.equal(code, 0, output + errors);
       return output + (await stack.namespace.kubectl(inside));
     });

@@ -5,8 +5,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { Consumer, Producer, stringSerializers } from '@platformatic/kafka';
 
 const [, , bootstrap = '', topic = '', count = '', pauseMs = ''] = process.argv;
+const sasl = { mechanism: 'PLAIN', username: 'app', password: process.env.TOKEN };
 /** With its default retries, the client gives up before a new leader is elected. */
-const options = { clientId: 'test', bootstrapBrokers: [bootstrap], retries: 300, retryDelay: 100 };
+const options = { clientId: 'test', bootstrapBrokers: [bootstrap], sasl, retries: 300, retryDelay: 100 };
 
 const producer = new Producer({ ...options, serializers: stringSerializers, idempotent: true });
 for (let number = 1; number <= Number(count); number += 1) {
