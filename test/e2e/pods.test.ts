@@ -103,7 +103,7 @@ describe('values-pods.yaml', () => {
     const input = JSON.stringify({ image: defaults.image, logger: { topics } });
     const values = ['--reset-then-reuse-values', `--values=${CHART}/values-pods.yaml`, '--values=-'];
     const upgrade = () => stack.namespace.helm(['upgrade', RELEASE, CHART, ...values, '--wait'], { input });
-    await assert.rejects(upgrade(), /delete the StatefulSets first/);
+    await assert.rejects(upgrade(), /To close the install, run `kubectl .* delete statefulset/);
     await kubectl('delete', '--cascade=foreground', stack.loggerSet, stack.consulSet);
     console.log(await upgrade());
     await kubectl('rollout', 'status', `daemonset/${NAME}-collector`);
