@@ -5,6 +5,7 @@ import { ConsulError, RegisterMalformed } from '../consul/index.ts';
 import type { LeadershipReason } from '../contract/index.ts';
 import { messageOf } from '../errors.ts';
 import type { MemberChange } from '../kubernetes/index.ts';
+import type { StartGrace } from '../lib/start-grace.ts';
 import type { LabelHooks } from './label-keeper.ts';
 import type { MembersChange } from './member-watch.ts';
 import type { LeadershipMetrics } from './metrics.ts';
@@ -169,13 +170,15 @@ export const reportLabel = (
 
 /** Returns the driver's `onReachable`. */
 export const reportConsul =
-  (out: PinoLogger, waiting: { warn(fields: object, text: string): void } = out) =>
+  (out: PinoLogger, grace: StartGrace) =>
   (reachable: boolean, cause?: Error): void => {
     if (reachable) out.info('Consul answers');
     else if (cause instanceof RegisterMalformed)
       out.error({ event: 'register-unreadable' }, unreadableLine(cause));
-    else if (cause instanceof ConsulError && cause.failure === 'denied') out.error(deniedLine(cause));
-    else waiting.warn({}, `Consul does not answer: ${messageOf(cause)}`);
+    // A new installation's Consul learns the loggers' token only after its first election.
+    else if (cause instanceof ConsulError && cause.failure === 'denied')
+      out[grace.isRunning ? 'info' : 'error'](deniedLine(cause));
+    else grace.warn({}, `Consul does not answer: ${messageOf(cause)}`);
   };
 
 const unreadableLine = ({ message }: RegisterMalformed): string =>

@@ -1,8 +1,15 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import pino from 'pino';
+import { ConsulError } from '../../../src/consul/index.ts';
 import { MemberWatch } from '../../../src/leadership/member-watch.ts';
-import { reactToRole, reportElection, reportMembers } from '../../../src/leadership/reactions.ts';
+import {
+  reactToRole,
+  reportConsul,
+  reportElection,
+  reportMembers,
+} from '../../../src/leadership/reactions.ts';
+import { START_GRACE_MS, StartGrace } from '../../../src/lib/start-grace.ts';
 
 function parts() {
   const calls: string[] = [];
@@ -126,4 +133,13 @@ test('a new leadership with other members is not a change', () => {
   state.leading = leading(6, 10, member('a'));
   watch.look();
   assert.deepEqual(said, []);
+});
+
+test('a token that Consul refuses is an error, except while a new installation starts', () => {
+  const levels = [];
+  const out = pino({}, { write: (line) => void levels.push(pino.levels.labels[JSON.parse(line).level]) });
+  let nowMs = 0;
+  const report = reportConsul(out, new StartGrace(out, () => nowMs));
+  for (nowMs of [0, START_GRACE_MS]) report(false, new ConsulError('denied', '403 ACL not found'));
+  assert.deepEqual(levels, ['info', 'error']);
 });
