@@ -2,7 +2,8 @@
 import { grouped } from '../../lib/text.ts';
 import type { Period } from '../protocol/types.ts';
 import { commonCauseOf, isClientsFault, isOutage, isTransient, speaksOfFailure } from './cause.ts';
-import { FAILED_RUNS, OWN_LINES } from './events.ts';
+import { OWN_LINES } from './events.ts';
+import { seriesOf as exitSeriesOf } from './exits.ts';
 import { errorCountsOf, type Failure, failuresIn, seriesOf } from './failures.ts';
 import type { LineFilter } from './line-filter.ts';
 import type { Line } from './lines.ts';
@@ -10,8 +11,8 @@ import { type Finding, type Rule, SAME_TROUBLE_MS } from './rule.ts';
 import type { Scans, Sliced } from './scans.ts';
 import { type Counts, type Flood, floodsIn, NOISE } from './steady.ts';
 import { mayFlood } from './suspects.ts';
-import { BEFORE_PERIOD_MS, HOUR_MS, MINUTE_MS, type Series, sumOf, type Timeline } from './timeline.ts';
-import { REPEATS_MIN } from './urgency.ts';
+import { BEFORE_PERIOD_MS, HOUR_MS, type Series, sumOf, type Timeline } from './timeline.ts';
+import { BOOT_MS } from './urgency.ts';
 import { isJob, type Workload } from './workloads.ts';
 
 const ERRORS = { query: `${OWN_LINES} AND level:>=error` };
@@ -55,22 +56,27 @@ export async function* beginOf(
 }
 
 /**
- * A flood that began with a crash loop and has no line after its last exit is that loop's output. The rule for crashes knows whether the
- * loop goes on, so the flood does not wait for another line. Otherwise it would keep the alert firing for minutes after a rollback.
+ * A flood that began with a crash loop, and whose newest `lines` all come from runs that have failed, is that loop's output. The rule for
+ * crashes knows whether the loop goes on. If the flood waited for another line, the alert would fire for minutes after a rollback.
  */
 export async function* endedIfOfLoop(
   scans: Scans,
   workload: Workload,
   timeline: Timeline,
   flood: Flood,
+  lines: readonly Line[],
 ): Sliced<Flood> {
   if (!flood.isOngoing || isJob(workload) || workload.series.crashes === undefined) return flood;
-  const period = timeline.periodOf(flood.first, timeline.length - 1);
-  const exits = yield* scans.timesOf({ workload, query: FAILED_RUNS, period });
-  // Replicas that exit together are no loop.
-  if (exits === null || exits.count < REPEATS_MIN || exits.lastMs - exits.firstMs < MINUTE_MS) return flood;
+  const sinceMs = timeline.startMsOf(flood.first);
+  // Exits just after a boot are no loop.
+  const all = yield* exitSeriesOf(scans, workload, { ...timeline.period, sinceMs: sinceMs - BOOT_MS });
+  const loops = all.filter(({ isLoop }) => isLoop);
+  const isOfFailedRun = ({ fields, timeMs }: Line): boolean =>
+    all.some(({ pod, last }) => pod.name === fields.pod && last.timeMs >= timeMs);
   const isOfLoop =
-    exits.firstMs < period.sinceMs + SAME_TROUBLE_MS && exits.lastMs >= timeline.startMsOf(flood.last);
+    loops.some(({ firstMs }) => firstMs < sinceMs + SAME_TROUBLE_MS) &&
+    loops.some(({ last }) => last.timeMs >= timeline.startMsOf(flood.last)) &&
+    lines.every((line) => line.timeMs < sinceMs || isOfFailedRun(line));
   return { ...flood, isOngoing: !isOfLoop };
 }
 
@@ -193,7 +199,7 @@ async function* examine(
         noise,
         (one) => isTelling || one.perMinute >= PER_MINUTE_MIN,
       );
-      const flood = found && (yield* endedIfOfLoop(scans, workload, timeline, found));
+      const flood = found && (yield* endedIfOfLoop(scans, workload, timeline, found, lines));
       if (flood === undefined || (ended !== null && !flood.isOngoing)) continue;
       const since = yield* beginOf(scans, workload, timeline, flood, own);
       const finding = { ...linesDraftOf(filter, flood, timeline), since, ...commonCauseOf(lines) };

@@ -218,7 +218,8 @@ export function failedRequests(workload: Workload, timeline: Timeline): Suspicio
           ownCauseOf(lines) ??
           (yield* otherCauseOf(scans, workload, timeline, flood, since, request)) ??
           requestCauseOf(request, lines);
-        return { ...findingOf(yield* endedIfOfLoop(scans, workload, fine, flood), fine), since, ...cause };
+        const settled = yield* endedIfOfLoop(scans, workload, fine, flood, lines);
+        return { ...findingOf(settled, fine), since, ...cause };
       }
       return null;
     },

@@ -208,7 +208,10 @@ describe('the failures that a crash loop prints', () => {
 
   for (const [name, story] of Object.entries({
     'they began long before the loop': app().every(5 * MINUTE, 2 * HOUR, HOUR, ERROR),
-    'another pod still prints them': app().writes(100, ERROR),
+    'they continue after its last exit': app().writes(100, ERROR),
+    'a replica that never exits prints them too': pods([HOUR - 20], (one, ago) =>
+      one.every(4 * MINUTE, ago, 320, ERROR),
+    ),
     'they are another failure': app().every(4 * MINUTE, HOUR - 20, 0, OTHER),
   }))
     it(`go on if ${name}`, async () =>
@@ -219,9 +222,23 @@ describe('the failures that a crash loop prints', () => {
     assert.deepEqual(await stateOf(story), ['errors goes on']);
   });
 
-  it('go on if replicas only exited together', async () => {
-    const story = pods([42, 41, 40], (one, ago) => one.exits(ago, 1).is(20, 'deleted'));
-    assert.deepEqual(await stateOf(story.every(15, 240, 40, ERROR)), ['errors goes on']);
+  it('go on if the exits only follow a boot', async () => {
+    const story = app().exits(150, 255, 'Unknown');
+    for (const ago of [120, 105, 75, 25])
+      story
+        .writes(ago + 12, ERROR, ERROR)
+        .writes(ago, ERROR, ERROR)
+        .exits(ago, 1);
+    assert.deepEqual(await stateOf(story), ['errors goes on']);
+  });
+
+  it('go on if each pod exits only once, when it is replaced', async () => {
+    const replaced = (one: PodStory, ago: number) =>
+      one
+        .every(5, ago + 60, ago, ERROR)
+        .stops(ago)
+        .exits(ago - 1, 143);
+    assert.deepEqual(await stateOf(pods([820, 640, 460, 280, 100], replaced)), ['errors goes on']);
   });
 });
 
