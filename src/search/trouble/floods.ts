@@ -72,7 +72,10 @@ export async function* endedIfOfLoop(
   const all = yield* exitSeriesOf(scans, workload, { ...timeline.period, sinceMs: sinceMs - BOOT_MS });
   const loops = all.filter(({ isLoop }) => isLoop);
   const isOfFailedRun = ({ fields, timeMs }: Line): boolean =>
-    all.some(({ pod, last }) => pod.name === fields.pod && last.timeMs >= timeMs);
+    all.some(
+      ({ pod, container, last }) =>
+        pod.name === fields.pod && container === fields.container && last.timeMs >= timeMs,
+    );
   const isOfLoop =
     loops.some(({ firstMs }) => firstMs < sinceMs + SAME_TROUBLE_MS) &&
     loops.some(({ last }) => last.timeMs >= timeline.startMsOf(flood.last)) &&

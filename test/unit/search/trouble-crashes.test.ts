@@ -222,6 +222,12 @@ describe('the failures that a crash loop prints', () => {
     assert.deepEqual(await stateOf(story), ['errors goes on']);
   });
 
+  it('go on if another container of the pod prints them', async () => {
+    const story = app().every(4 * MINUTE, HOUR - 20, 320, ERROR);
+    for (const { resource } of story.lines) resource['k8s.container.name'] = 'proxy';
+    assert.deepEqual(await stateOf(looping(story, HOUR, 200).is(260, 'ready')), ['errors goes on']);
+  });
+
   it('go on if the exits only follow a boot', async () => {
     const story = app().exits(150, 255, 'Unknown');
     for (const ago of [120, 105, 75, 25])
