@@ -1,11 +1,11 @@
 // Reactions to what replication reports (roles, members, elections, Consul): pod label, catalog entry, Kubernetes events, log lines and
 // metrics. None of them delays leadership.
 import type { Logger as PinoLogger } from 'pino';
-import { ConsulError, RegisterMalformed } from '../consul/index.ts';
+import { ConsulError, RegisterMalformed, type WatchHandlers } from '../consul/index.ts';
 import type { LeadershipReason } from '../contract/index.ts';
 import { messageOf } from '../errors.ts';
 import type { MemberChange } from '../kubernetes/index.ts';
-import type { StartGrace } from '../lib/start-grace.ts';
+import { START_GRACE_MS, type StartGrace } from '../lib/start-grace.ts';
 import type { LabelHooks } from './label-keeper.ts';
 import type { MembersChange } from './member-watch.ts';
 import type { LeadershipMetrics } from './metrics.ts';
@@ -169,17 +169,23 @@ export const reportLabel = (
 });
 
 /** Returns the driver's `onReachable`. */
-export const reportConsul =
-  (out: PinoLogger, grace: StartGrace) =>
-  (reachable: boolean, cause?: Error): void => {
+export function reportConsul(out: PinoLogger, grace: StartGrace): WatchHandlers['onReachable'] {
+  let lasting: NodeJS.Timeout | undefined;
+  return (reachable, cause) => {
+    clearTimeout(lasting);
+    const isDenied = cause instanceof ConsulError && cause.failure === 'denied';
     if (reachable) out.info('Consul answers');
     else if (cause instanceof RegisterMalformed)
       out.error({ event: 'register-unreadable' }, unreadableLine(cause));
-    // A new installation's Consul learns the loggers' token only after its first election.
-    else if (cause instanceof ConsulError && cause.failure === 'denied')
-      out[grace.isRunning ? 'info' : 'error'](deniedLine(cause));
-    else grace.warn({}, `Consul does not answer: ${messageOf(cause)}`);
+    else if (!isDenied) grace.warn({}, `Consul does not answer: ${messageOf(cause)}`);
+    else if (!grace.isRunning) out.error(deniedLine(cause));
+    else {
+      // A new installation's Consul learns the loggers' token only after its first election.
+      out.info(deniedLine(cause));
+      lasting = setTimeout(() => out.error(deniedLine(cause)), START_GRACE_MS).unref();
+    }
   };
+}
 
 const unreadableLine = ({ message }: RegisterMalformed): string =>
   `No leader can be elected: ${message}. See docs/how-to/runbooks/register-unreadable.md`;

@@ -135,11 +135,20 @@ test('a new leadership with other members is not a change', () => {
   assert.deepEqual(said, []);
 });
 
-test('a token that Consul refuses is an error, except while a new installation starts', () => {
-  const levels = [];
-  const out = pino({}, { write: (line) => void levels.push(pino.levels.labels[JSON.parse(line).level]) });
-  let nowMs = 0;
-  const report = reportConsul(out, new StartGrace(out, () => nowMs));
-  for (nowMs of [0, START_GRACE_MS]) report(false, new ConsulError('denied', '403 ACL not found'));
-  assert.deepEqual(levels, ['info', 'error']);
-});
+for (const [name, isNew, isAccepted, expected] of [
+  ['is no error while a new installation waits for it', true, true, ['info', 'info']],
+  ['is an error if that wait lasts', true, false, ['info', 'error']],
+  ['is an error at once in an existing installation', false, false, ['error']],
+] as const)
+  test(`a token that Consul refuses ${name}`, (t) => {
+    t.mock.timers.enable({ apis: ['setTimeout'] });
+    const levels = [];
+    const out = pino({}, { write: (line) => void levels.push(pino.levels.labels[JSON.parse(line).level]) });
+    const grace = new StartGrace(out);
+    if (!isNew) grace.end();
+    const report = reportConsul(out, grace);
+    report(false, new ConsulError('denied', '403 ACL not found'));
+    if (isAccepted) report(true);
+    t.mock.timers.tick(START_GRACE_MS);
+    assert.deepEqual(levels, expected);
+  });
