@@ -23,8 +23,6 @@ async function bundledClient(): Promise<object> {
     minify: true,
     platform: 'node',
     format: 'esm',
-    // This variant includes its WebAssembly code.
-    alias: { '@platformatic/wasm-utils': '@platformatic/wasm-utils/bundled' },
     banner: {
       js: "import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);",
     },
@@ -50,7 +48,15 @@ const clientPod = (bootstrap: string): object => ({
         name: 'client',
         image: IMAGE,
         imagePullPolicy: 'IfNotPresent',
-        args: ['/client/client.mjs', bootstrap, TOPIC, String(COUNT), String(PAUSE_MS)],
+        // kafkajs 2.2.4 sets a timer with a negative delay.
+        args: [
+          '--disable-warning=TimeoutNegativeWarning',
+          '/client/client.mjs',
+          bootstrap,
+          TOPIC,
+          String(COUNT),
+          String(PAUSE_MS),
+        ],
         env: [{ name: 'TOKEN', valueFrom: { secretKeyRef: { name: APP_SECRET, key: 'token' } } }],
         securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: ['ALL'] } },
         volumeMounts: [{ name: 'client', mountPath: '/client' }],
