@@ -24,7 +24,8 @@ async function follow(heading: string, names: Record<string, string>): Promise<v
     console.log(program, ...args);
     if (program === 'kubectl') await run(program, args);
     else {
-      const { code, errors } = await runCli(args);
+      // A reader confirms on the terminal.
+      const { code, errors } = await runCli([...args, '--yes']);
       assert.equal(code, 0, errors);
     }
   }
