@@ -157,8 +157,8 @@ export function tuneCollector(): void {
   // Parallel collection of the young generation waits for threads that get no CPU time.
   setFlagsFromString('--no-parallel-scavenge');
   // Buffers take little room in the young generation. If that is collected only when it is 80 % full, which is the default, dead buffers
-  // reach the limit of the whole heap first, which starts a full collection.
-  setFlagsFromString('--minor-gc-task-trigger=30');
+  // reach the limit of the whole heap first, which starts a full collection. At 30 %, small requests take up to a fifth more CPU time.
+  setFlagsFromString('--minor-gc-task-trigger=50');
 }
 
 /**
