@@ -619,4 +619,4 @@ extraObjects: []
 remoteClusters: {}
 
 # Do not set this value. The chart uses it to reject `helm upgrade --reuse-values` from another chart version.
-defaultsOf: {0.12.0: true}
+defaultsOf: {0.13.0: true}

@@ -67,7 +67,7 @@ describe('helm test', () => {
     const [, template] = pods(objects).find(([owner]) => owner === 'Pod/distributed-logger-test') ?? [];
     assert.ok(template);
     const container = onlyContainer(template);
-    assert.equal(container.image, 'distributed-logger:0.12.0');
+    assert.equal(container.image, 'distributed-logger:0.13.0');
     assert.deepEqual(container.args, ['/test/append-and-read.mjs']);
     assert.deepEqual(container.env, [
       { name: 'LEADER_URL', value: 'http://distributed-logger-leader:8080' },

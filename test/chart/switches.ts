@@ -86,7 +86,7 @@ export const SWITCHES: Readonly<Record<string, Switch>> = {
   'image.repository': {
     value: 'registry.test:5000/log',
     within: 'secure',
-    line: 'image: registry.test:5000/log:0.12.0',
+    line: 'image: registry.test:5000/log:0.13.0',
     changes: [ACL, PRODUCER, TEST, LOGGERS],
   },
   'image.tag': {

@@ -9,8 +9,8 @@ import { fileURLToPath, pathToFileURL } from 'node:url';
 import { promisify } from 'node:util';
 import { brotliDecompressSync } from 'node:zlib';
 
-/** The commit of 0.11.0. scripts/pack-release.ts makes its archive. */
-const COMMIT = 'b6a11135';
+/** The commit of 0.12.0. scripts/pack-release.ts makes its archive. */
+const COMMIT = 'a35ffadd';
 
 /** Inside the checkout, so that its node_modules is found. */
 const CACHE = fileURLToPath(new URL('../../.cache/releases', import.meta.url));

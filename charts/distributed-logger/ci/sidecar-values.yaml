@@ -11,7 +11,7 @@ logger:
         secretName: distributed-logger-generated-app-token
   extraContainers:
     - name: tail
-      image: distributed-logger:0.12.0
+      image: distributed-logger:0.13.0
       args: [dist/cli/main.js, tail, --follow, --json, --token-file=/token/token]
       volumeMounts:
         - {name: app-token, mountPath: /token, readOnly: true}

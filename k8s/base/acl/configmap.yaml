@@ -7,7 +7,7 @@ metadata:
     app.kubernetes.io/instance: distributed-logger
     app.kubernetes.io/component: acl
     app.kubernetes.io/part-of: distributed-logger
-    app.kubernetes.io/version: "0.12.0"
+    app.kubernetes.io/version: "0.13.0"
 data:
   consul-acl.mjs: |
     // Maintains Consul's ACLs for the chart: for each grant a policy, and a token with that policy for each secret in a directory. Every few

@@ -9,7 +9,7 @@ metadata:
     app.kubernetes.io/instance: distributed-logger
     app.kubernetes.io/component: acl
     app.kubernetes.io/part-of: distributed-logger
-    app.kubernetes.io/version: "0.12.0"
+    app.kubernetes.io/version: "0.13.0"
 spec:
   replicas: 1
   selector:
@@ -39,7 +39,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: acl
-          image: distributed-logger:0.12.0
+          image: distributed-logger:0.13.0
           imagePullPolicy: IfNotPresent
           args: [/acl/consul-acl.mjs]
           env:

@@ -7,7 +7,7 @@ metadata:
     app.kubernetes.io/instance: distributed-logger
     app.kubernetes.io/component: consul
     app.kubernetes.io/part-of: distributed-logger
-    app.kubernetes.io/version: "0.12.0"
+    app.kubernetes.io/version: "0.13.0"
   annotations:
     checksum/pod: 4c0ca71a22ac09fdbdad5f7bd633b5d9976e72c10a5d16a7109e0c25ae091ed0
 spec:

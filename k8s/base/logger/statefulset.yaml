@@ -7,9 +7,9 @@ metadata:
     app.kubernetes.io/instance: distributed-logger
     app.kubernetes.io/component: logger
     app.kubernetes.io/part-of: distributed-logger
-    app.kubernetes.io/version: "0.12.0"
+    app.kubernetes.io/version: "0.13.0"
   annotations:
-    checksum/pod: f79b1d796010917d29bc3c1c79402f03ea29aa04fcfd2b3c003a6c3ec7744dee
+    checksum/pod: 117eea1ff1453c8c45ce626ec2fc8aab7db8f5e2213f0f6d6e7080fff19eeccb
 spec:
   replicas: 3
   serviceName: distributed-logger-headless
@@ -68,7 +68,7 @@ spec:
               app.kubernetes.io/component: logger
       containers:
         - name: logger
-          image: distributed-logger:0.12.0
+          image: distributed-logger:0.13.0
           imagePullPolicy: IfNotPresent
           args: [dist/logger/main.js]
           envFrom:

@@ -7,7 +7,7 @@ metadata:
     app.kubernetes.io/instance: distributed-logger
     app.kubernetes.io/component: producer
     app.kubernetes.io/part-of: distributed-logger
-    app.kubernetes.io/version: "0.12.0"
+    app.kubernetes.io/version: "0.13.0"
 spec:
   # Never two at a time, even during a rollout: a second producer with the same id would fence the first.
   replicas: 1
@@ -47,7 +47,7 @@ spec:
           tolerationSeconds: 30
       containers:
         - name: producer
-          image: distributed-logger:0.12.0
+          image: distributed-logger:0.13.0
           imagePullPolicy: IfNotPresent
           args: [dist/producer/main.js]
           env:

@@ -7,5 +7,5 @@ metadata:
     app.kubernetes.io/instance: distributed-logger
     app.kubernetes.io/component: producer
     app.kubernetes.io/part-of: distributed-logger
-    app.kubernetes.io/version: "0.12.0"
+    app.kubernetes.io/version: "0.13.0"
 automountServiceAccountToken: false

@@ -7,7 +7,7 @@ metadata:
     app.kubernetes.io/instance: distributed-logger
     app.kubernetes.io/component: secrets
     app.kubernetes.io/part-of: distributed-logger
-    app.kubernetes.io/version: "0.12.0"
+    app.kubernetes.io/version: "0.13.0"
   annotations:
     argocd.argoproj.io/hook: PreSync
     argocd.argoproj.io/sync-wave: "0"
@@ -45,7 +45,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: secrets
-          image: distributed-logger:0.12.0
+          image: distributed-logger:0.13.0
           imagePullPolicy: IfNotPresent
           command: [node, dist/secrets/main.js]
           args:

@@ -8,7 +8,7 @@ resources:
 images:
   - name: distributed-logger
     newName: registry.example.com/distributed-logger
-    newTag: 0.12.0
+    newTag: 0.13.0
 patches:
   - path: logger.yaml
   - path: without-producer.yaml
