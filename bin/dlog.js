@@ -7,17 +7,22 @@ import { fileURLToPath } from 'node:url';
 import { endWithNpm } from './process.js';
 
 const EXIT_CONFIG = 78;
-const NODE_MAJOR_MIN = 26;
+const NODE_MIN = '26.15.1';
 
 // npm only warns about `engines`, and an older Node.js would fail with a syntax error.
-if (Number.parseInt(process.versions.node, 10) < NODE_MAJOR_MIN)
+if (rankOf(process.versions.node) < rankOf(NODE_MIN))
   fail(
-    `Node.js ${NODE_MAJOR_MIN} or later is required, but this is ${process.version}. Install it from https://nodejs.org.`,
+    `Node.js ${NODE_MIN} or later is required, but this is ${process.version}. Install it from https://nodejs.org.`,
   );
 endWithNpm();
 // The compile cache saves the time that Node needs to strip the types.
 module.enableCompileCache();
 await import(mainFile(takeProgram()).href).catch(explainMissingPackage);
+
+/** @param {string} version */
+function rankOf(version) {
+  return version.split('.', 3).reduce((rank, part) => rank * 1000 + Number.parseInt(part, 10), 0);
+}
 
 /** `start` and `serve` are programs of their own, which do not load the other commands. Removes their name from the arguments. */
 function takeProgram() {

@@ -1,5 +1,5 @@
 // `node scripts/manifest.js trim|restore`, around `npm pack`. The programs in the tarball are bundles, so its manifest names only
-// what they still load: native code, and the client's libraries.
+// what they still load: the client's libraries.
 import { copyFileSync, existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 
 const MANIFEST = 'package.json';

@@ -1,6 +1,7 @@
 // The table of test suites. scripts/test.ts runs one, and package.json has a script for each. scripts/tiers.ts makes the steps of
 // .ci/run, the jobs of GitHub's workflows and the table in docs/internals/testing.md from it.
 import { globSync } from 'node:fs';
+import { bufferOptions } from '../src/engine.ts';
 import type { Tool } from './tools/installed.ts';
 
 /** Each tier includes the ones before it. */
@@ -56,7 +57,7 @@ const MINUTE_MS = 60_000;
 const ROOMY_HEAP = [
   '--min-semi-space-size=16',
   '--initial-old-space-size=256',
-  '--external-memory-accounted-in-global-limit',
+  ...bufferOptions(),
   '--single-threaded-gc',
 ];
 

@@ -3,11 +3,19 @@ import { PerformanceObserver } from 'node:perf_hooks';
 import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 
+/**
+ * By default V8 starts a full collection after some ten megabytes of new buffers: several a second at 40 MB/s, each taking 20 to 100 ms on
+ * two busy cores. With this option the buffers count towards the limit of the whole heap, and most are freed with the young generation.
+ * V8 14.8 has removed the option, and prints an error for it.
+ */
+export function bufferOptions(): string[] {
+  const [major = 0, minor = 0] = process.versions.v8.split('.').map(Number);
+  return major === 14 && minor < 8 ? ['--external-memory-accounted-in-global-limit'] : [];
+}
+
 /** For programs that handle many records. Call it before anything else. */
 export function tuneEngine(): void {
-  // By default V8 starts a full collection after some ten megabytes of new buffers: several a second at 40 MB/s, each taking 20 to 100 ms on
-  // two busy cores. With this option the buffers count towards the limit of the whole heap, and most are freed with the young generation.
-  setFlagsFromString('--external-memory-accounted-in-global-limit');
+  for (const option of bufferOptions()) setFlagsFromString(option);
   // By default V8 discards compiled functions that were not used for a while, such as those of a takeover.
   setFlagsFromString('--no-flush-bytecode');
 }

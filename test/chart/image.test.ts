@@ -26,20 +26,17 @@ describe('the image', () => {
     assert.equal(podSecurityContext?.runAsUser, Number(user));
   });
 
-  it('contains no packages besides the bundle and the native code', () => {
-    const copies = product.match(/^COPY .*node_modules.*$/gm);
-    assert.deepEqual(copies, ['COPY --from=modules /app/node_modules/@node-rs ./node_modules/@node-rs']);
+  it('contains no packages besides the bundle', () => {
+    assert.doesNotMatch(product, /^COPY .*node_modules/m);
   });
 
-  it('is released for amd64 and arm64, and the lock has native code for both', async () => {
+  it('is released for amd64 and arm64, and the lock has the bundler for both', async () => {
     assert.match(
       await readFile('.github/workflows/release.yml', 'utf8'),
       /npm run release .* --platform linux\/amd64,linux\/arm64$/m,
     );
     const { packages } = JSON.parse(await readFile('package-lock.json', 'utf8'));
-    for (const cpu of ['x64', 'arm64'])
-      for (const name of [`@node-rs/crc32-linux-${cpu}-gnu`, `@esbuild/linux-${cpu}`])
-        assert.ok(packages[`node_modules/${name}`], name);
+    for (const cpu of ['x64', 'arm64']) assert.ok(packages[`node_modules/@esbuild/linux-${cpu}`], cpu);
   });
 
   it('exposes the ports that the programs listen on', () => {

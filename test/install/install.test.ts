@@ -102,7 +102,7 @@ it('on an older Node.js, dlog says which version it requires', async () => {
   await assert.rejects(machine.run('dlog', 'start'), {
     code: 78,
     stdout: '',
-    stderr: `dlog: Node.js 26 or later is required, but this is v${OLD_NODE}. Install it from https://nodejs.org.\n`,
+    stderr: `dlog: Node.js 26.15.1 or later is required, but this is v${OLD_NODE}. Install it from https://nodejs.org.\n`,
   });
 });
 

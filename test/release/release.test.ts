@@ -174,26 +174,17 @@ describe('a release', () => {
     assert.match(await shell(`kubectl dlog logs --namespace ${shop.name} checkout`), /card declined/);
   });
 
-  step(
-    'lists in its bill of materials exactly the packages that dlog has, besides native code for other platforms',
-    async () => {
-      const folder = join(user.prefix, 'lib/node_modules/distributed-logger');
-      const installed = globSync('{dist/licenses/**,node_modules/{*,@*/*}}/package.json', { cwd: folder })
-        .map((file) => JSON.parse(read(folder, file)))
-        .map(({ name }) => name);
-      const listed = JSON.parse(read(user.project, `sbom-${version}.cdx.json`)).components.map(
-        ({ name }) => name,
-      );
-      for (const name of ['fastify', 'consul', 'uplot', 'undici', '@node-rs/crc32'])
-        assert.ok(listed.includes(name), name);
-      assert.deepEqual(new Set(installed).difference(new Set(listed)), new Set());
-      const others = [...new Set(listed).difference(new Set(installed))];
-      assert.deepEqual(
-        others.filter((name) => !name.startsWith('@node-rs/crc32-')),
-        [],
-      );
-    },
-  );
+  step('lists in its bill of materials exactly the packages that dlog has', async () => {
+    const folder = join(user.prefix, 'lib/node_modules/distributed-logger');
+    const installed = globSync('{dist/licenses/**,node_modules/{*,@*/*}}/package.json', { cwd: folder })
+      .map((file) => JSON.parse(read(folder, file)))
+      .map(({ name }) => name);
+    const listed = JSON.parse(read(user.project, `sbom-${version}.cdx.json`)).components.map(
+      ({ name }) => name,
+    );
+    for (const name of ['fastify', 'consul', 'uplot', 'undici']) assert.ok(listed.includes(name), name);
+    assert.deepEqual(new Set(listed), new Set(installed));
+  });
 
   step('has every path that the guides name, and the same chart there', async () => {
     for (const command of FOR_GUIDES) await shell(command);

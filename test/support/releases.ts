@@ -1,5 +1,5 @@
 // The last release, for tests that run it beside today's code. It is unpacked from test/compat/releases and built
-// by its own scripts on first use. It runs with today's node_modules.
+// by its own scripts on first use. It runs with today's node_modules, where @node-rs/crc32 is only for it.
 import { execFile } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';

@@ -5,6 +5,7 @@ import hooks from 'node:perf_hooks';
 import test, { type TestContext } from 'node:test';
 import v8 from 'node:v8';
 import vm from 'node:vm';
+import { bufferOptions } from '../../src/engine.ts';
 
 const ENGINE = new URL('../../src/engine.ts', import.meta.url).href;
 
@@ -20,6 +21,17 @@ test('V8 knows every option that it is given', () => {
   const args = ['--input-type=module', '--eval', PROGRAM];
   const { stdout, stderr, status } = spawnSync(process.execPath, args, { encoding: 'utf8', timeout: 60_000 });
   assert.deepEqual({ stdout, stderr, status }, { stdout: 'started\n', stderr: '', status: 0 });
+});
+
+test('the option for buffers is set only in the versions of V8 that have it', (t) => {
+  const real = Object.getOwnPropertyDescriptor(process.versions, 'v8');
+  t.after(() => Object.defineProperty(process.versions, 'v8', real));
+  const isSetIn = (value) => {
+    Object.defineProperty(process.versions, 'v8', { value });
+    return bufferOptions().length > 0;
+  };
+  const versions = ['14.6.202.34-node.59', '14.7.1.1', '14.8.1.1-node.3', '14.10.1.1', '15.0.1.1'];
+  assert.deepEqual(versions.map(isSetIn), [true, true, false, false, false]);
 });
 
 /** Runs `work` in a new process after 20 MiB of buffers have become old garbage. Returns whether they were freed. */

@@ -45,7 +45,7 @@ async function restore(context: CommandContext<RestoreOptions>, directory: strin
   const { invocation, terminal } = context;
   const { from } = invocation.options;
   if (from !== undefined) return await restoreFromBucket(context, directory, from);
-  // Imported here because it loads native code that no other command needs.
+  // Imported here because no other command needs the storage code.
   const { NodeDisk, renewIdentity } = await import('../../log/index.ts');
   const { formerUid, uid } = await renewIdentity({
     disk: new NodeDisk(),

@@ -93,7 +93,7 @@ describe('the package @distributed-logger/client', () => {
     const paths = Object.entries(packages as Record<string, { optional?: boolean }>)
       .filter(([path, { optional }]) => path !== '' && optional !== true)
       .map(([path]) => path.replace('node_modules/', ''));
-    assert.deepEqual(paths, ['@distributed-logger/client', '@node-rs/crc32', 'undici']);
+    assert.deepEqual(paths, ['@distributed-logger/client', 'undici']);
   });
 
   it('compiles with every example, as an ES module and as CommonJS', async () => {

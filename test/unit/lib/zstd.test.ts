@@ -68,7 +68,6 @@ test("a frame that ends exactly with a stream's chunk gets no empty frame, and d
   // No other code uses this tuning, so its stream is new.
   const tuning = { level: 2, minMatch: 7 };
   const made = await zstdInThread(randomBytes(256 * 1024 - overheadBytes), tuning);
-  // Node.js 26.0 appends an empty frame here, and 26.15 does not.
-  assert.ok(made === null || made.length === 256 * 1024, `a frame of ${made?.length} bytes`);
+  assert.equal(made.length, 256 * 1024);
   assert.ok(zstdDecompressSync(await zstdInThread(plain, tuning)).equals(plain));
 });

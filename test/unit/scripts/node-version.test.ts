@@ -15,16 +15,18 @@ test('dlog reports a Node.js that is too old, and runs on the oldest that the ma
     [manifest.devEngines.runtime.version, readJson('packages/client/package.json').engines.node],
     [node, node],
   );
-  const major = Number(node.replace('>=', ''));
+  const oldest = node.replace('>=', '');
   const runOn = (version: string) => {
     const preload = `data:text/javascript,Object.defineProperty(process.versions,'node',{value:'${version}'})`;
     const words = ['--import', preload, 'bin/dlog.js', '--version'];
     return spawnSync(process.execPath, words, { cwd: root, encoding: 'utf8' });
   };
-  const { status, stderr } = runOn(`${major - 1}.9.0`);
-  assert.equal(status, 78);
-  assert.match(stderr, new RegExp(`^dlog: Node.js ${major} or later is required, but this is v.+\n$`));
-  assert.match(runOn(`${major}.0.0`).stdout, /^dlog \d/);
+  for (const version of ['8.17.0', '24.20.0', '26.2.0', '26.15.0']) {
+    const { status, stderr } = runOn(version);
+    assert.equal(status, 78, version);
+    assert.match(stderr, new RegExp(`^dlog: Node.js ${oldest} or later is required, but this is v.+\n$`));
+  }
+  for (const version of [oldest, '26.100.0', '27.0.0']) assert.match(runOn(version).stdout, /^dlog \d/);
 });
 
 test('npm 12 may run exactly the install scripts that are needed', () => {
