@@ -291,6 +291,13 @@ export const loggerSettings = {
     /^[a-z0-9.-]*$/,
     'a name or nothing',
   ),
+  helmRelease: text(
+    'DLOG_HELM_RELEASE',
+    '',
+    'Name of the Helm release, for the commands that warnings suggest',
+    /^[a-z0-9.-]*$/,
+    'a name or nothing',
+  ),
   labelResyncMs: time(
     'DLOG_LABEL_RESYNC_MS',
     3 * seconds,
@@ -364,10 +371,11 @@ export const loggerSettings = {
     [0, Number.MAX_SAFE_INTEGER],
     'With a bucket, records older than this are deleted, unless their topic has its own retention. 0 means no limit',
   ),
-  autoRestore: flag(
+  autoRestore: choice(
     'DLOG_AUTO_RESTORE',
-    true,
-    'Whether a new cluster restores the newest backup with its cluster name from DLOG_BUCKET_URL. It then starts empty only if there is no such backup',
+    'wait',
+    ['wait', 'true', 'false'],
+    'What a cluster with empty volumes does if DLOG_BUCKET_URL has a backup with its name: wait until you set another value, restore the newest backup (true), or start empty (false)',
   ),
   restoreFrom: text(
     'DLOG_RESTORE_FROM',

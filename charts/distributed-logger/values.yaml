@@ -167,8 +167,8 @@ bucket:
   historyMs: 86400000
   # Delete records from the bucket when they are older than this, in milliseconds or with a unit such as 30d. It does not apply to topics that have their own retention. 0: keep everything.
   retentionMs: 0
-  # When a cluster starts with empty volumes, restore the newest backup with the same cluster name from bucket.url. The cluster starts with an empty log only if there is no such backup.
-  autoRestore: true
+  # What a cluster with empty volumes does if bucket.url has a backup with its name. wait: elect no leader until you set another value, because the backup may belong to another install (see docs/how-to/back-up-and-restore.md). true: restore the newest backup. false: start with an empty log.
+  autoRestore: wait
   # URL of a specific backup to restore when a cluster starts with empty volumes. It takes precedence over bucket.autoRestore, and also provides the default for bucket.url. A cluster that already has a log ignores it. A backup is not restored if a log with the same cluster name and bucket URL already continues from it.
   restoreFrom: ""
 

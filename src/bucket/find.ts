@@ -2,7 +2,7 @@
 import { LoggerError } from '../errors.ts';
 import { type Backup, readBackup } from './backup.ts';
 import { folderOf, isFolder, pinKey, sourceOf, stampOf } from './keys.ts';
-import { heirsOf, isBlank, recordsEverIn } from './lineage.ts';
+import { choicesOf, heirsOf, isBlank, recordsEverIn } from './lineage.ts';
 import { isDamage, type Store, type Stores, unavailable } from './store.ts';
 
 const FOLDERS_MAX = 200;
@@ -136,8 +136,11 @@ export async function findBackup(stores: Stores, from: string): Promise<Found> {
   const origins = new Set(all.flatMap(({ backup }) => Object.keys(backup.sources)));
   // The others come from installations that lacked the restore value.
   const used = all.filter(({ backup }) => !isBlank(backup) || origins.has(folderOf(backup.key)));
-  const found = onlyOf(from, used.length > 0 ? used : all);
-  if (found === null) throw unavailable(`there is no backup in ${from}`);
+  const choices = used.length > 0 ? used : all;
+  if (choices.length > 1)
+    throw unavailable(`${from} holds several logs; name one of them: ${choices.map(described).join(', ')}`);
+  const [found] = choices;
+  if (found === undefined) throw unavailable(`there is no backup in ${from}`);
   return found;
 }
 
@@ -180,18 +183,21 @@ async function restoredFrom(store: Store, folder: string, backup: string | null)
 export const intactBackup = (store: Store, key: string): Promise<Backup | null> =>
   readBackup(store, key).catch((error: unknown) => (isDamage(error) ? null : Promise.reject(error)));
 
-/** The newest intact backup of a cluster's line of descent. Null only if the bucket has answered, and has no log of that name. */
-export async function findHeir(stores: Stores, url: string, cluster: string): Promise<Found | null> {
-  return onlyOf(url, await heirsIn(stores, url, cluster));
-}
+/** The newest intact backup of each log that a new log of `cluster` could continue. Empty only if the bucket has no log of that name. */
+export const choicesIn = (stores: Stores, url: string, cluster: string): Promise<Found[]> =>
+  selectedIn(stores, url, (all) => choicesOf(cluster, all));
 
-export async function heirsIn(stores: Stores, url: string, cluster: string): Promise<Found[]> {
+export const heirsIn = (stores: Stores, url: string, cluster: string): Promise<Found[]> =>
+  selectedIn(stores, url, (all) => heirsOf(cluster, all));
+
+async function selectedIn(
+  stores: Stores,
+  url: string,
+  select: (all: Backup[]) => Backup[],
+): Promise<Found[]> {
   const all = await newestBackups(stores, url);
-  const heirs = heirsOf(
-    cluster,
-    all.map(({ backup }) => backup),
-  );
-  return all.filter(({ backup }) => heirs.includes(backup));
+  const selected = select(all.map(({ backup }) => backup));
+  return all.filter(({ backup }) => selected.includes(backup));
 }
 
 /** The backups that a log and its origins were restored from, the latest first, as far as their pins still exist. */
@@ -209,14 +215,14 @@ export async function originsOf(stores: Stores, { url, backup }: Found): Promise
   return origins;
 }
 
-function onlyOf(from: string, choices: readonly Found[]): Found | null {
-  if (choices.length <= 1) return choices[0] ?? null;
-  throw unavailable(`${from} holds several logs; name one of them: ${choices.map(described).join(', ')}`);
+export function described({ url, backup }: Found): string {
+  const { key, cluster, timeMs } = backup;
+  const records = `${recordsEverIn(backup)} records until ${new Date(timeMs).toISOString()}`;
+  return `${url}/${folderOf(key)} (cluster ${cluster}, ${records}${originText(backup)})`;
 }
 
-export function described({ url, backup }: Found): string {
-  const { key, cluster, timeMs, origin } = backup;
-  const records = `${recordsEverIn(backup)} records until ${new Date(timeMs).toISOString()}`;
-  const restored = origin === null ? '' : `, restored from ${folderOf(origin)}`;
-  return `${url}/${folderOf(key)} (cluster ${cluster}, ${records}${restored})`;
-}
+export const describedBackup = ({ url, backup }: Found, age: string): string =>
+  `${url}/${backup.key} (taken ${age}, record count ${recordsEverIn(backup)}${originText(backup)})`;
+
+const originText = ({ origin }: Backup): string =>
+  origin === null ? '' : `, restored from ${folderOf(origin)}`;

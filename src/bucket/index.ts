@@ -10,10 +10,11 @@ export { Bucket } from './bucket.ts';
 export { dependentsOf } from './dependents.ts';
 export {
   backupsIn,
+  choicesIn,
   described,
+  describedBackup,
   type Found,
   findBackup,
-  findHeir,
   findUnrestored,
   foldersIn,
   heirsIn,

@@ -10,26 +10,36 @@ export const recordsEverIn = ({ partitions }: Backup): number =>
 /** True for a log that began empty and never got a record. */
 export const isBlank = (backup: Backup): boolean => backup.origin === null && recordsEverIn(backup) === 0;
 
-/** A log that began empty replaces nothing, because its installation may only have lacked the restore value. */
-function replaces(one: Backup, other: Backup): boolean {
+type Relation = (one: Backup, other: Backup) => boolean;
+
+/** True if `one` has all that `other` has. A log that began empty continues nothing. */
+function continues(one: Backup, other: Backup): boolean {
   if (one === other || one.cluster !== other.cluster) return false;
   if (isBlank(other)) return !isBlank(one) || one.timeMs > other.timeMs;
-  if (one.origin === other.key) return true;
-  // Whoever restored `one` after `other` had stopped has chosen between them. Stored data: backups of 0.3.0 have only the day.
-  if (one.origin !== null && other.timeMs < (one.beganMs ?? dayOf(folderOf(one.key)))) return true;
-  // An original that has outlived its trial.
-  return (
-    Object.hasOwn(other.sources, folderOf(one.key)) && other.origin !== one.key && one.timeMs > other.timeMs
-  );
+  return one.origin === other.key;
+}
+
+/** Also true if somebody restored `one` after the last backup of `other`, as in a return to an earlier backup. */
+function replaces(one: Backup, other: Backup): boolean {
+  if (continues(one, other)) return true;
+  if (one === other || one.cluster !== other.cluster || one.origin === null) return false;
+  // Stored data: backups of 0.3.0 have only the day.
+  return other.timeMs < (one.beganMs ?? dayOf(folderOf(one.key)));
 }
 
 export const isReplaced = (backup: Backup, all: readonly Backup[]): boolean =>
   all.some((one) => replaces(one, backup));
 
-/** The logs that a cluster could continue. Empty only if no log has its name. With several, a person must choose. */
-export function heirsOf(cluster: string, all: readonly Backup[]): Backup[] {
+function lastBy(follows: Relation, cluster: string, all: readonly Backup[]): Backup[] {
   const named = all.filter((backup) => backup.cluster === cluster);
-  const heirs = named.filter((backup) => !isReplaced(backup, named));
+  const last = named.filter((backup) => !named.some((one) => follows(one, backup)));
   // With wrong clocks, logs can replace each other in a circle.
-  return heirs.length > 0 ? heirs : named;
+  return last.length > 0 ? last : named;
 }
+
+/** The logs of this name that appear to be in use. Empty only if no log has the name. */
+export const heirsOf = (cluster: string, all: readonly Backup[]): Backup[] => lastBy(replaces, cluster, all);
+
+/** The logs among which a restore must choose. Times do not count here, because an idle log makes no backups, but may still run. */
+export const choicesOf = (cluster: string, all: readonly Backup[]): Backup[] =>
+  lastBy(continues, cluster, all);

@@ -13,6 +13,7 @@ import type { CatalogEntry, Register, Sessions } from './types.ts';
 
 export type { CallReport, ServerView } from './client.ts';
 export { ConsulError, IdentityTaken, RegisterMalformed } from './errors.ts';
+export { registerKeyOf } from './register.ts';
 export { parseRegister } from './register-value.ts';
 export type * from './types.ts';
 

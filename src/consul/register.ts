@@ -10,6 +10,8 @@ import type { Register, RegisterSnapshot, RegisterValue, WatchHandlers, WriteOut
 type RolledBack = Extract<TxnOutcome, { kind: 'rolled-back' }>;
 type Refusal = Extract<WriteOutcome, { kind: 'refused' }>['reason'];
 
+export const registerKeyOf = (cluster: string): string => `distributed-logger/${cluster}/leader`;
+
 export class ConsulRegister implements Register {
   readonly key: string;
   readonly #client: ConsulClient;
@@ -19,7 +21,7 @@ export class ConsulRegister implements Register {
   /** `timeoutMs` is the deadline at each server. */
   constructor(client: ConsulClient, cluster: string, timeoutMs: number) {
     this.#client = client;
-    this.key = `distributed-logger/${cluster}/leader`;
+    this.key = registerKeyOf(cluster);
     this.#timeoutMs = timeoutMs;
   }
 

@@ -6,11 +6,12 @@ import { BUCKET_OFF, type LoggerConfig } from '../config.ts';
 import type { BucketStatus } from '../contract/index.ts';
 import { realClock } from '../lib/clock.ts';
 import { bit, type Instruments } from '../lib/metrics.ts';
-import type { Config } from '../replica/index.ts';
+import type { State } from '../replica/index.ts';
 import type { LoggerContext } from './cluster.ts';
 import type { Check } from './health/checks.ts';
 import { bucketMeter } from './metrics/bucket-meter.ts';
-import { followBackup, otherLogsCheck, type Reached, restoreSource } from './restore.ts';
+import { type Followed, followBackup, otherLogsCheck, type Reached, restoreSource } from './restore.ts';
+import { choiceCheck } from './restore-choice.ts';
 import type { Storage } from './storage.ts';
 
 /** A server that restarts, or one failed upload, is no reason for a warning. */
@@ -22,10 +23,7 @@ const OLD_MIN_MS = 60_000;
 type Context = Pick<LoggerContext, 'config' | 'out' | 'opened' | 'memory'>;
 
 /** What exists before the logger joins its cluster. */
-export interface Connected extends Reached {
-  /** Set if a new log may begin with a backup. */
-  readonly seed: Config['seed'];
-}
+export type Connected = Reached & Followed;
 
 /** Null for a logger without a bucket. Does not wait for the bucket. */
 export async function connectBucket(
@@ -47,7 +45,7 @@ export async function connectBucket(
     stores: code.s3Stores(ending.signal, meter),
     ending: ending.signal,
   };
-  return { ...reached, seed: followBackup(from, reached, context) };
+  return { ...reached, ...followBackup(from, reached, context) };
 }
 
 export interface BucketWiring {
@@ -55,6 +53,7 @@ export interface BucketWiring {
   readonly instruments: Instruments;
   readonly defaultTopic: () => string;
   readonly wantedBelow: () => number;
+  readonly replicaState: () => State;
 }
 
 /** Starts the bucket's work. Returns what the status says about it. */
@@ -94,6 +93,7 @@ export function keepBucket(
     });
   if (connected)
     health.add(
+      choiceCheck(connected, connected.choices, wiring.replicaState, config),
       otherLogsCheck(connected, context, () => wiring.storage.bucketParts.replicated.role.kind === 'leader'),
     );
   createBucketGauges(wiring.instruments, status, config.bucketBackupMs);

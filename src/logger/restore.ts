@@ -11,6 +11,8 @@ import type { LoggerContext } from './cluster.ts';
 import type { Check } from './health/checks.ts';
 
 const SEED_POLL_MS = 2000;
+/** A cluster may wait for days, and each request costs money. */
+const CHOICE_POLL_MS = 20_000;
 /** A logger that joins a running cluster gets its log sooner, and needs no backup. */
 const BLOCKED_MS = 3000;
 /** While another log of this name is in the bucket, or the bucket has not answered. */
@@ -42,19 +44,31 @@ export async function restoreSource({ config, opened }: Context): Promise<string
   return from;
 }
 
+export interface Followed {
+  /** Undefined if this logger restores nothing. */
+  readonly seed: Config['seed'];
+  /** The backups among which a person must choose; none unless this logger waits for that. */
+  readonly choices: () => readonly Found[];
+}
+
 /**
- * Keeps the backup at hand until the log has begun. If the cluster has a log already, its leader sends that instead. Undefined if this
- * logger restores nothing.
+ * Keeps the backup at hand until the log has begun. If the cluster has a log already, its leader sends that instead. Empty volumes do not
+ * prove that a backup's owner is lost, so nothing is restored unless a setting asks for it, and that setting leaves no choice.
  */
 export function followBackup(
   from: string,
   { code, url, stores, ending }: Reached,
   { config, out, opened: { log }, health }: Context,
-): Config['seed'] {
+): Followed {
   const isNew = (): boolean => log.epochs.length === 0;
-  if (!isNew() || (from === '' && !config.autoRestore)) return undefined;
+  if (!isNew() || (from === '' && config.autoRestore === 'false'))
+    return { seed: undefined, choices: () => [] };
+  const mayRestore = from !== '' || config.autoRestore === 'true';
   let seed: ReturnType<NonNullable<Config['seed']>> = `${from || url} has not responded yet`;
-  const announce = (found: Found | null): void => {
+  let choices: readonly Found[] = [];
+  /** Of the backup in `seed`, and empty if there is none. Null while the log may not begin. */
+  let key: string | null = null;
+  const announce = (found: Found | undefined): void => {
     const chosen = found
       ? `will restore the backup ${found.url}/${found.backup.key}`
       : `will start empty: ${url} has no backup of it`;
@@ -65,19 +79,26 @@ export function followBackup(
         `The newest backup is damaged, so a restore would use an older one: ${found.damage.message}`,
       );
   };
+  const look = async (): Promise<void> => {
+    const all = from
+      ? [await code.findUnrestored(stores, from, url, config.cluster)]
+      : await code.choicesIn(stores, url, config.cluster);
+    if (all.length > (mayRestore ? 1 : 0)) {
+      [seed, key, choices] = ['a person must first choose whether to restore one', null, all];
+      return;
+    }
+    const [found] = all;
+    if ((found?.backup.key ?? '') === key) return;
+    seed = found ? await code.seedOf(stores, found) : null;
+    [key, choices] = [found?.backup.key ?? '', []];
+    announce(found);
+  };
   const follow = async (): Promise<void> => {
-    for (let key: string | null = null; isNew() && !ending.aborted; await pause(SEED_POLL_MS, ending)) {
-      try {
-        const found = await (from
-          ? code.findUnrestored(stores, from, url, config.cluster)
-          : code.findHeir(stores, url, config.cluster));
-        if ((found?.backup.key ?? '') === key) continue;
-        seed = found && (await code.seedOf(stores, found));
-        key = found?.backup.key ?? '';
-        announce(found);
-      } catch (error) {
-        [seed, key] = [messageOf(error), null];
-      }
+    while (isNew() && !ending.aborted) {
+      await look().catch((error: unknown) => {
+        [seed, key, choices] = [messageOf(error), null, []];
+      });
+      await pause(choices.length > 0 ? CHOICE_POLL_MS : SEED_POLL_MS, ending);
     }
     seed = 'the log has begun';
   };
@@ -88,11 +109,11 @@ export function followBackup(
     afterMs: BLOCKED_MS,
     namesCause: true,
     find: () =>
-      isNew() && typeof seed === 'string'
+      isNew() && typeof seed === 'string' && choices.length === 0
         ? `The cluster cannot start, because its restore is blocked: ${seed}`
         : null,
   });
-  return () => seed;
+  return { seed: () => seed, choices: () => (isNew() ? choices : []) };
 }
 
 /** The leader looks once, and again only while it warns. */

@@ -181,7 +181,13 @@ async function build(
   const defaultTopic = (): string => agreements.defaultTopic.name;
   const backups: Backups = new Backups(context, cluster, bucket, () => bucketStatus());
   const wantedBelow = (): number => backups.wantedBelow;
-  const bucketStatus = keepBucket(context, bucket, { storage, instruments, defaultTopic, wantedBelow });
+  const bucketStatus = keepBucket(context, bucket, {
+    storage,
+    instruments,
+    defaultTopic,
+    wantedBelow,
+    replicaState: () => replicated.state,
+  });
   cleaningMetrics(instruments, storage.cleaner);
   budgetMetrics(instruments, service);
   const scrubber = await scrubberOf(context, cluster, stack);

@@ -2,7 +2,7 @@
 //   - an election: failure-detector.ts, election.ts, promise.ts, leadership.ts; a planned one: transfer.ts;
 //   - an append: sender.ts, receiver.ts, commit.ts.
 export type * from './events.ts';
-export { offsetsInDoubt, rangeText, whyLeaderless } from './leaderless.ts';
+export { lostMembers, offsetsInDoubt, rangeText, whyLeaderless } from './leaderless.ts';
 export * from './messages.ts';
 export { comparePositions, majorityOf } from './position.ts';
 export { Replica } from './replica.ts';

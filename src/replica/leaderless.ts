@@ -12,7 +12,7 @@ export function whyLeaderless(s: State): string | null {
   if (s.leading || !s.seen || !leaderIsLost(s)) return null;
   const { value } = s.seen;
   const seed = seedOf(s);
-  if (!value && typeof seed === 'string') return `the log begins with a backup, but ${seed}`;
+  if (!value && typeof seed === 'string') return waitsForSeed(seed);
   if (value && !isPast(s, value)) return whyNoMajority(s, value.members);
   if (s.membersSeen.length === 0) return whyNoFirstStart(s);
   const waitsFor = byId(missing(s, s.lastAnswers)).map(
@@ -20,6 +20,15 @@ export function whyLeaderless(s: State): string | null {
   );
   const what = value ? 'older than this log' : 'missing';
   return `the register in Consul is ${what}; it is written again once all members last seen agree; waiting for ${waitsFor.join('; ')}`;
+}
+
+const waitsForSeed = (reason: string): string => `the log may begin with a backup, but ${reason}`;
+
+/** The known members if each has been replaced by a logger with a new volume, so none for a new cluster. Null if any may have a log. */
+export function lostMembers(s: State): readonly Member[] | null {
+  if (!s.seen || s.seen.session !== null) return null;
+  const isLost = ({ id, uid }: Member): boolean => here(s).some((one) => one.id === id && one.uid !== uid);
+  return s.membersSeen.every(isLost) ? byId(s.membersSeen) : null;
 }
 
 const isPast = (s: State, value: RegisterValue): boolean =>
@@ -129,6 +138,8 @@ function whyNotRebuilt(s: State, empty: boolean): string {
     const why = whyLeaderless(s);
     return `the register in Consul is still there: delete it first if its members are lost for good${why ? ` (${why})` : ''}`;
   }
+  const seed = seedOf(s);
+  if (typeof seed === 'string') return waitsForSeed(seed);
   const answerOf = (member: Member) => s.lastAnswers.get(identityOf(s, member));
   const filled = here(s).filter((member) => (answerOf(member)?.position.end ?? 0) > 0);
   if (empty && filled.length > 0)

@@ -11,10 +11,11 @@ test('bucket.url takes off without quotes, which YAML reads as false, but not on
   await assert.rejects(render({ values: { bucket: { url: true } } }), /bucket.url/);
 });
 
-test('a new cluster restores its newest backup by default, and a logger without a bucket is not told to', async () => {
+test('the loggers are told to restore or to start empty only if a value says so', async () => {
   const settingWith = async (bucket: object) =>
     get(await render({ values: { bucket } }), 'ConfigMap', 'distributed-logger').data.DLOG_AUTO_RESTORE;
-  assert.equal(await settingWith({ url: 's3://b1/logs' }), 'true');
+  assert.equal(await settingWith({ url: 's3://b1/logs' }), undefined);
+  assert.equal(await settingWith({ url: 's3://b1/logs', autoRestore: true }), 'true');
   assert.equal(await settingWith({ url: 's3://b1/logs', autoRestore: false }), 'false');
   assert.equal(await settingWith({}), undefined);
 });

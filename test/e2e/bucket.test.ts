@@ -1,10 +1,21 @@
-// A release loses all its volumes twice under load, and comes back from its bucket with unchanged values. Its table goes on.
+// A second install with the same values waits. The first loses its volumes three times under load, and comes back from its bucket. Its
+// table goes on.
 import assert from 'node:assert/strict';
 import { after, before, describe } from 'node:test';
 import { fileAt } from '../../src/export/files.ts';
-import { eventually } from '../support/cluster.ts';
+import { MAIN, runCli } from '../support/cli.ts';
+import { eventually, Namespace, run } from '../support/cluster.ts';
 import { BUCKET_SECRET, S3_HOST } from '../support/kube-bucket.ts';
-import { CHART, defaults, NAME, RECOVERY_MS, RELEASE, type Row, Stack } from '../support/kube-stack.ts';
+import {
+  CHART,
+  defaults,
+  LOGGERS,
+  NAME,
+  RECOVERY_MS,
+  RELEASE,
+  type Row,
+  Stack,
+} from '../support/kube-stack.ts';
 import { storySteps } from '../support/kube-story.ts';
 import { S3Server } from '../support/s3-server.ts';
 
@@ -19,7 +30,7 @@ describe('a cluster with a bucket', { skip: S3_HOST === '' && 'S3_HOST is not se
   let seen: Row[];
   const step = storySteps(() => stack.namespace.diagnose());
   const values = () => ({
-    bucket: { url, endpoint: s3.endpoint, secretName: 'bucket', backupMs: BACKUP_MS, autoRestore: true },
+    bucket: { url, endpoint: s3.endpoint, secretName: 'bucket', backupMs: BACKUP_MS },
     export: { url: `${url}/table`, schedule: '0 0 29 2 *', resources: { requests: { cpu: '10m' } } },
     logger: { ...defaults.logger, extraEnv: [{ name: 'AWS_EC2_METADATA_DISABLED', value: 'true' }] },
     producer: { ...defaults.producer, rate: 200 },
@@ -36,14 +47,41 @@ describe('a cluster with a bucket', { skip: S3_HOST === '' && 'S3_HOST is not se
     await s3?.close();
   });
 
-  const reinstall = async () => {
+  const install = (namespace: Namespace, ...flags: string[]) =>
+    namespace.helm(['install', RELEASE, CHART, '--values', '-', '--wait', '--timeout', '5m', ...flags], {
+      input: JSON.stringify({ ...defaults, ...values() }),
+    });
+
+  const deleteVolumes = async () => {
     await stack.namespace.kubectl(['delete', 'pods', '--all']);
     await stack.namespace.kubectl(['delete', 'persistentvolumeclaims', '--all']);
-    const input = JSON.stringify({ ...defaults, ...values() });
-    await stack.namespace.helm(['install', RELEASE, CHART, '--values', '-', '--wait', '--timeout', '5m'], {
-      input,
-    });
   };
+
+  /** The commands of the warning, once a pod's log, its Events and `dlog health` all have it. */
+  const printedCommands = async (namespace: Namespace): Promise<string[]> => {
+    const pod = `${NAME}-0`;
+    const places = {
+      "the pod's log": () => namespace.kubectl(['logs', pod]),
+      'its Events': () => namespace.kubectl(['events', '--for', `pod/${pod}`]),
+      'dlog health': async () => (await runCli(['health', '--kube', '--namespace', namespace.name])).errors,
+    };
+    const warning = RegExp(
+      `The cluster waits for your choice.*${RegExp.escape(url)}/log-.*/backups/.*\\(taken .* ago.*autoRestore=true.*autoRestore=false.*`,
+    );
+    let text = '';
+    for (const [place, read] of Object.entries(places)) {
+      text = await eventually(
+        `${place} names the choice`,
+        RECOVERY_MS,
+        async () => warning.exec(await read())?.[0],
+      );
+      console.log(`${place}: ${text}`);
+    }
+    return Array.from(text.matchAll(/`(.+?)`/g), ([, command]) => command.replace('CHART', CHART));
+  };
+
+  const runPrinted = (command: string) =>
+    run('sh', ['-c', `dlog() { "${process.execPath}" "${MAIN}" "$@" --yes; }; ${command}`]);
 
   const writtenSince = async (count: number) => {
     const { name } = await stack.agreedLeader();
@@ -86,7 +124,28 @@ describe('a cluster with a bucket', { skip: S3_HOST === '' && 'S3_HOST is not se
     assert.ok(end >= seen.length, `the table ends at ${end}`);
   };
 
-  step('after dlog backup everything is lost, and the same values bring it back', async () => {
+  step(
+    'a second install with the same values waits and leaves the first alone, until it is told to start empty',
+    async () => {
+      const { name, rows } = await writtenSince(0);
+      await stack.namespace.kubectl(['exec', name, '--', 'dlog', 'backup']);
+      const before = { loggers: await stack.loggers(), keys: await s3.keys(url) };
+      await using second = await Namespace.create('dlog');
+      await second.apply(BUCKET_SECRET);
+      await assert.rejects(install(second, '--timeout', '90s'), /deadline exceeded|not ready/);
+      const [, startEmpty] = await printedCommands(second);
+      assert.deepEqual({ loggers: await stack.loggers(), keys: await s3.keys(url) }, before);
+      assert.deepEqual((await stack.status(name)).warnings, []);
+
+      await runPrinted(startEmpty.replace('--set ', `--set bucket.url=${s3.newUrl()} --set `));
+      await second.kubectl(['rollout', 'status', `statefulset/${NAME}`, '--timeout=180s']);
+      const first = await second.kubectl(['exec', `${NAME}-0`, '--', 'dlog', 'tail', '--from', 'earliest']);
+      assert.ok(first !== '' && !first.includes(rows[0].value), first.slice(0, 500));
+      await second.helm(['uninstall', RELEASE]);
+    },
+  );
+
+  step('after dlog backup everything is lost, and the printed command brings it back', async () => {
     const { name, rows } = await writtenSince(0);
     seen = rows;
     await stack.namespace.kubectl(['exec', name, '--', 'dlog', 'backup']);
@@ -94,14 +153,33 @@ describe('a cluster with a bucket', { skip: S3_HOST === '' && 'S3_HOST is not se
     await stack.namespace.kubectl(['delete', 'statefulsets', '--all', '--cascade=orphan']);
     await stack.namespace.kubectl(['delete', 'pods', '--all', '--grace-period=1']);
     await stack.namespace.helm(['uninstall', RELEASE]);
-    await reinstall();
+    await deleteVolumes();
+    await assert.rejects(install(stack.namespace, '--timeout', '45s'), /deadline exceeded|not ready/);
+    const [restore, , ...more] = await printedCommands(stack.namespace);
+    assert.deepEqual(more, []);
+    await runPrinted(restore);
     await assertBack();
   });
 
-  step('the restored cluster is uninstalled under load, and comes back from its last backup', async () => {
+  step(
+    'with autoRestore, a cluster that is uninstalled under load comes back from its last backup',
+    async () => {
+      seen = (await writtenSince(seen.length)).rows;
+      await stack.namespace.helm(['uninstall', RELEASE]);
+      await deleteVolumes();
+      await install(stack.namespace, '--set', 'bucket.autoRestore=true');
+      await assertBack();
+    },
+  );
+
+  step('only the loggers lose their volumes, and the printed commands bring them back', async () => {
     seen = (await writtenSince(seen.length)).rows;
-    await stack.namespace.helm(['uninstall', RELEASE]);
-    await reinstall();
+    await stack.namespace.helm(['uninstall', RELEASE, '--wait', '--cascade=foreground']);
+    await stack.namespace.kubectl(['delete', 'persistentvolumeclaims', '--selector', LOGGERS]);
+    await install(stack.namespace, '--wait=false');
+    const [restore, , forget] = await printedCommands(stack.namespace);
+    await runPrinted(restore);
+    await runPrinted(forget);
     await assertBack();
   });
 

@@ -26,7 +26,14 @@ const mutant = (file: string, find: string, replace: string, killedBy = lineage)
 
 export const RESTORE_MUTANTS: Readonly<Record<string, SourceMutant>> = {
   'a log of another name is restored': mutant(LINEAGE, 'backup.cluster === cluster', 'true'),
-  'a log that began empty replaces an older one': mutant(LINEAGE, 'one.origin !== null && ', ''),
+  'a log that began empty replaces an older one': mutant(
+    LINEAGE,
+    ' || one.origin === null) return',
+    ') return',
+  ),
+  'a restore takes a silent log for a stopped one': mutant(LINEAGE, 'lastBy(continues,', 'lastBy(replaces,'),
+  'a backup is restored by default': mutant(RESTORE, "config.autoRestore === 'true'", 'true', following),
+  'one of several logs is restored': mutant(RESTORE, 'mayRestore ? 1 : 0', 'mayRestore ? 2 : 0', following),
   'a trial replaces an original that has saved since': mutant(
     LINEAGE,
     '(one.beganMs ?? dayOf(folderOf(one.key)))',
@@ -46,8 +53,8 @@ export const RESTORE_MUTANTS: Readonly<Record<string, SourceMutant>> = {
   ),
   'a log begins empty if the bucket fails': mutant(
     RESTORE,
-    '[messageOf(error), null]',
-    '[null, null]',
+    '[messageOf(error), null, []]',
+    '[null, null, []]',
     following,
   ),
   'a backup that cannot be fetched counts as none': mutant(

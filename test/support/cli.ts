@@ -6,7 +6,7 @@ import { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { programFile } from './programs.ts';
 
-const MAIN = programFile('cli');
+export const MAIN = programFile('cli');
 
 export interface CliResult {
   readonly code: number | null;

@@ -63,7 +63,8 @@ async function checkHealth(context: CommandContext<HealthOptions>): Promise<void
     if (!overrun.aborted) found = next;
   }
   terminal.signal.throwIfAborted();
-  const problems = found.problems.map(({ message }) => message);
+  // Each logger reports a problem of the whole cluster.
+  const problems = [...new Set(found.problems.map(({ message }) => message))];
   const healthy = problems.length === 0;
   if (invocation.json) terminal.out(jsonLine({ healthy, problems }));
   else if (healthy) terminal.out(line(`healthy: ${summaryOf(found.view)}`));

@@ -8,8 +8,8 @@ const LOG_EVERY_MS = 60_000;
 const NEW_CAUSE_EVERY_MS = 3000;
 /** Kubernetes deletes an event after an hour. */
 const EVENT_EVERY_MS = 30 * 60_000;
-/** Warnings travel to the other loggers in a frame's header. */
-const MESSAGE_MAX_CHARS = 500;
+/** Warnings travel to the other loggers in a frame's header. The longest lists backups and commands. */
+const MESSAGE_MAX_CHARS = 2500;
 
 export interface HealthParts {
   readonly id: string;

@@ -409,7 +409,7 @@ test("a restored log erases in the lost log's folder and table, and can be resto
     await logger.kill();
     await logger.wipe();
     await fetch(`${consul().urls[0]}/v1/kv/distributed-logger/${name}/?recurse`, { method: 'DELETE' });
-    logger.start();
+    logger.start(undefined, { DLOG_AUTO_RESTORE: 'true' });
     await cluster.leader();
     await cluster.client.backup();
   };

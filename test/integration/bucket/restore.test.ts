@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { LogClient } from '../../../src/client/index.ts';
 import { runCli } from '../../support/cli.ts';
-import { sharedConsul } from '../../support/consul.ts';
+import { sharedConsul, testConsul } from '../../support/consul.ts';
 import { eventually } from '../../support/eventually.ts';
 import { storySteps } from '../../support/kube-story.ts';
 import type { LoggerProcess } from '../../support/logger-process.ts';
@@ -35,6 +35,7 @@ const settings = (more = {}) => ({
   DLOG_BUCKET_URL: url,
   DLOG_BUCKET_BACKUP_MS: String(DAY_MS),
   DLOG_PRINT_RECORDS: 'false',
+  DLOG_AUTO_RESTORE: 'true',
   ...more,
 });
 const dlog = (...args: string[]) => runCli(args, { environment: s3.environment });
@@ -204,11 +205,61 @@ step('a new log beside a backup of its name warns, and so does a restore that ca
   await lose(loggers.all);
   const [logger] = loggers.all;
   logger.start(undefined, { DLOG_AUTO_RESTORE: 'true' });
-  assert.match((await warning(logger, 'restore-blocked')).message, /holds several logs/);
   await eventually('it is logged', async () =>
-    logger.lines.some((line) => line.includes('holds several logs')),
+    logger.lines.some((line) => /backups of several logs.*DLOG_RESTORE_FROM=BACKUP_URL/.test(line)),
   );
   await logger.kill();
+});
+
+test('by default a second install waits, and a lost one comes back only by the steps that it prints', async (t) => {
+  const { DLOG_AUTO_RESTORE: _, ...environment } = settings({ DLOG_BUCKET_URL: s3.newUrl() });
+  const first = await Loggers.start(t, { consulUrls: consul().urls, environment });
+  const leader = await first.inSync();
+  await post(leader, '/log', ['of production']);
+  const backup = await backUp(leader);
+  const choiceOf = (logger: LoggerProcess) =>
+    eventually('a choice', async () =>
+      (await logger.status())?.warnings?.find(({ message }) => message.includes('waits for your choice')),
+    );
+
+  const [wiped] = first.others(leader);
+  await wiped.kill();
+  await wiped.wipe();
+  wiped.start();
+  await first.inSync();
+  assert.ok(!wiped.lines.some((line) => line.includes('restore-blocked')), 'a joining logger needs no step');
+
+  const second = await Loggers.make(t, {
+    consulUrls: (await testConsul(t)).urls,
+    count: 1,
+    environment: { ...environment, DLOG_CLUSTER: first.cluster },
+  });
+  const [staging] = second.all;
+  staging.start();
+  const { message } = await choiceOf(staging);
+  assert.ok(message.includes(`${backup.split('/backups/')[0]}/backups/`), message);
+  assert.match(message, /taken .* ago, record count 1\).*DLOG_AUTO_RESTORE=true.*DLOG_AUTO_RESTORE=false/);
+  assert.doesNotMatch(message, /consul kv/);
+  const health = await dlog('health', '--url', staging.api);
+  assert.ok(health.code === 1 && health.errors.includes('DLOG_AUTO_RESTORE=true'), health.errors);
+  assert.equal((await staging.status()).leader, null);
+  await staging.kill();
+
+  await Promise.all(first.all.map((logger) => logger.kill()));
+  await Promise.all(first.all.map((logger) => logger.wipe()));
+  for (const logger of first.all) logger.start();
+  const [, key, rebuild] = /consul kv delete (\S+) && dlog ([^`]+)`/.exec((await choiceOf(leader)).message);
+  const { errors } = await dlog('health', '--url', leader.api);
+  assert.equal(errors.split('waits for your choice').length, 2, errors);
+  await Promise.all(first.all.map((logger) => logger.kill()));
+  for (const logger of first.all) logger.start(undefined, { DLOG_AUTO_RESTORE: 'true' });
+  await eventually('all run', async () =>
+    (await Promise.all(first.all.map((one) => one.status()))).every(Boolean),
+  );
+  await fetch(`${consul().urls[0]}/v1/kv/${key}`, { method: 'DELETE' });
+  const rebuilt = await dlog(...rebuild.split(' '), '--yes', '--url', leader.api);
+  assert.equal(rebuilt.code, 0, rebuilt.errors);
+  assert.deepEqual(await valuesOf(await first.inSync()), ['of production']);
 });
 
 test('a backup that is restored 40 days later has its consumer groups', async (t) => {

@@ -1,7 +1,7 @@
 // Erasure after a restore, when the older records are in the folder of another log.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { findBackup, findHeir, seedOf } from '../../../src/bucket/index.ts';
+import { choicesIn, findBackup, seedOf } from '../../../src/bucket/index.ts';
 import { unavailable } from '../../../src/bucket/store.ts';
 import { URL } from '../../support/bucket-leader.ts';
 import { create } from '../../support/erasure.ts';
@@ -96,7 +96,8 @@ for (const restores of [1, 2])
     assert.ok(keysOf(first).some((key) => key.includes('/index/1.1/orders.0/')));
     const { stores } = log.memory;
     await assert.rejects(seedOf(stores, await findBackup(stores, `${URL}/${folderOf(first)}`)), /is missing/);
-    assert.ok((await findHeir(stores, URL, 'c')).backup.key.startsWith(folderOf(log)));
+    const [choice, ...others] = await choicesIn(stores, URL, 'c');
+    assert.ok(choice.backup.key.startsWith(folderOf(log)) && others.length === 0);
     await log.command({ delete: 'orders' });
     assert.deepEqual(await log.erase('orders', scope), []);
     assert.deepEqual(

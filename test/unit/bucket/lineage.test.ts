@@ -4,10 +4,11 @@ import { test } from 'node:test';
 import { encodeBackup } from '../../../src/bucket/backup.ts';
 import {
   Bucket,
+  choicesIn,
   dependentsOf,
   findBackup,
-  findHeir,
   folderOf,
+  heirsIn,
   listBackups,
   newestBackups,
 } from '../../../src/bucket/index.ts';
@@ -35,58 +36,75 @@ async function logIn(bucket: MemoryBucket, times: number[], { from = '', cluster
   return { ...leader, keys, saveAt, folder: folderOf(keys[0]) };
 }
 
-const heirIn = async ({ stores }: MemoryBucket, cluster = 'c') =>
-  (await findHeir(stores, URL, cluster))?.backup.key ?? null;
+const keysOf = (all) => all.map(({ backup }) => backup.key).sort();
+/** The backups among which a restore must choose. */
+const choices = async ({ stores }: MemoryBucket, cluster = 'c') =>
+  keysOf(await choicesIn(stores, URL, cluster));
+/** Those of the logs that appear to be in use. */
+const heirs = async ({ stores }: MemoryBucket) => keysOf(await heirsIn(stores, URL, 'c'));
+const newest = (...logs) => logs.map(({ keys }) => keys.at(-1)).sort();
 
 test('a cluster continues the last of a line of restores, and no log of another name', async () => {
   const bucket = new MemoryBucket();
-  assert.equal(await heirIn(bucket), null);
+  assert.deepEqual(await choices(bucket), []);
   let last = await logIn(bucket, [2000]);
   for (const timeMs of [3000, 4000]) {
-    assert.equal(await heirIn(bucket), last.keys[0]);
+    assert.deepEqual(await choices(bucket), newest(last));
     last = await logIn(bucket, [timeMs], { from: last.folder });
   }
   const trial = await logIn(bucket, [5000], { from: last.folder, cluster: 'trial' });
-  assert.equal(await heirIn(bucket), last.keys[0]);
-  assert.equal(await heirIn(bucket, 'trial'), trial.keys[0]);
-  assert.equal(await heirIn(bucket, 'new'), null);
+  assert.deepEqual(await choices(bucket), newest(last));
+  assert.deepEqual(await choices(bucket, 'trial'), newest(trial));
+  assert.deepEqual(await choices(bucket, 'new'), []);
 });
 
 test('a restored log replaces its origin also if its clock is behind', async () => {
   const bucket = new MemoryBucket();
   const first = await logIn(bucket, [5000]);
   const second = await logIn(bucket, [2000], { from: first.folder });
-  assert.equal(await heirIn(bucket), second.keys[0]);
+  assert.deepEqual(await choices(bucket), newest(second));
+  assert.deepEqual(await heirs(bucket), newest(second));
 });
 
-test('a log that was restored from an earlier backup replaces the stopped original', async () => {
+test('a log that was restored from an earlier backup is in use, but a restore still offers its silent original', async () => {
   const bucket = new MemoryBucket();
   const original = await logIn(bucket, [2000, 3000]);
   const restored = await logIn(bucket, [4000, 5000], { from: original.keys[0] });
-  assert.equal(await heirIn(bucket), restored.keys[1]);
+  assert.deepEqual(await heirs(bucket), newest(restored));
+  assert.deepEqual(await choices(bucket), newest(original, restored));
 });
 
-test('a trial with the same name never replaces an original that has saved since', async () => {
+test('if a log and its copy both go on, neither is preferred, whichever has saved last', async () => {
   const bucket = new MemoryBucket();
   const original = await logIn(bucket, [2000]);
-  const trial = await logIn(bucket, [3000], { from: original.folder });
-  await original.saveAt(4000);
-  assert.equal(await heirIn(bucket), original.keys[1]);
-  await trial.saveAt(5000);
-  await assert.rejects(heirIn(bucket), /holds several logs/);
+  const copy = await logIn(bucket, [3000], { from: original.folder });
+  for (const [at, log] of [original, copy, original].entries()) {
+    await log.saveAt(4000 + at);
+    assert.deepEqual(await choices(bucket), newest(original, copy));
+    assert.deepEqual(await heirs(bucket), newest(original, copy));
+  }
 });
 
-test('a log that began empty by mistake counts once it has records, until somebody has chosen', async () => {
+test('a restore offers both logs that were restored from one backup', async () => {
+  const bucket = new MemoryBucket();
+  const original = await logIn(bucket, [2000]);
+  const first = await logIn(bucket, [3000], { from: original.folder });
+  const second = await logIn(bucket, [4000], { from: original.folder });
+  assert.deepEqual(await choices(bucket), newest(first, second));
+});
+
+test('a log that began empty by mistake counts once it has records', async () => {
   const bucket = new MemoryBucket();
   const real = await logIn(bucket, [2000]);
   const mistaken = await leaderIn(bucket, { nowMs: DAY_MS });
   await mistaken.save();
-  assert.equal(await heirIn(bucket), real.keys[0]);
+  assert.deepEqual(await choices(bucket), newest(real));
   mistaken.append('new');
-  await mistaken.save();
-  await assert.rejects(heirIn(bucket), /holds several logs/);
+  const keys = [(await mistaken.save()).key];
+  assert.deepEqual(await heirs(bucket), newest(real, { keys }));
   const chosen = await logIn(bucket, [DAY_MS + 1000], { from: real.folder });
-  assert.equal(await heirIn(bucket), chosen.keys[0]);
+  assert.deepEqual(await heirs(bucket), newest(chosen));
+  assert.deepEqual(await choices(bucket), newest(chosen, { keys }));
 });
 
 test('a backup of 0.3.0 replaces the logs that stopped before the day of its folder', async () => {
@@ -97,7 +115,7 @@ test('a backup of 0.3.0 replaces the logs that stopped before the day of its fol
   await restored.saver.takeFolder();
   const backup = await restored.save();
   bucket.objects.set(`${URL}/${backup.key}`, await encodeBackup({ ...backup, beganMs: undefined }));
-  assert.equal(await heirIn(bucket), backup.key);
+  assert.deepEqual(await heirs(bucket), [backup.key]);
 });
 
 test('a damaged backup gives way to the one before it, and never to an empty log', async () => {
@@ -107,14 +125,14 @@ test('a damaged backup gives way to the one before it, and never to an empty log
     for (const copy of [key, copyKeyOf(key)]) bucket.objects.get(`${URL}/${copy}`)[30] ^= 1;
   };
   spoil(keys[1]);
-  const { backup, damage } = await findHeir(bucket.stores, URL, 'c');
+  const [{ backup, damage }] = await choicesIn(bucket.stores, URL, 'c');
   await assert.rejects(findBackup(bucket.stores, URL), {
     message: new RegExp(`intact backup is .*${keys[0]}`),
   });
   assert.equal(backup.key, keys[0]);
   assert.ok(damage.message.includes(keys[1]));
   spoil(keys[0]);
-  await assert.rejects(heirIn(bucket), { code: 'bucket-damaged' });
+  await assert.rejects(choices(bucket), { code: 'bucket-damaged' });
 });
 
 test('the last backup before a time is found among all', async () => {

@@ -4,6 +4,7 @@ import { test } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
 import * as code from '../../../src/bucket/index.ts';
 import { unavailable } from '../../../src/bucket/store.ts';
+import { loggerSettings } from '../../../src/config.ts';
 import { followBackup } from '../../../src/logger/restore.ts';
 import { leaderIn, URL } from '../../support/bucket-leader.ts';
 import { MemoryBucket } from '../../support/memory-bucket.ts';
@@ -30,25 +31,55 @@ async function savedBucket(failing = Infinity, fail = () => {}) {
   return bucket;
 }
 
-/** Resolves with the seed once the logger has reported a look at the bucket, or `isOver` says that it never will. */
-async function seedFrom(t, { stores }, from = '', isOver = (_seed) => false) {
+/** Resolves once the logger has reported a look at the bucket or waits for a choice, or `isOver` says that it never will. */
+async function follow(t, { stores }, { from = '', autoRestore = 'true', isOver = (_seed) => false }) {
   let isAnnounced = false;
   const context = {
-    config: { cluster: 'c', autoRestore: true },
+    config: { cluster: 'c', autoRestore },
     out: { info: () => (isAnnounced = true) },
     opened: { log: { epochs: [] } },
     health: { add() {} },
   };
   const ending = new AbortController();
   t.after(() => ending.abort());
-  const seed = followBackup(from, { code, url: URL, stores, ending: ending.signal }, context);
+  const { seed, choices } = followBackup(from, { code, url: URL, stores, ending: ending.signal }, context);
   do await turn();
-  while (!isAnnounced && !isOver(seed()));
-  return seed();
+  while (seed && !isAnnounced && choices().length === 0 && !isOver(seed()));
+  return { seed: seed?.(), choices: choices().map(({ url, backup }) => `${url}/${backup.key}`) };
 }
 
-test('a log begins empty if the bucket has answered that it has no backup', async (t) => {
-  assert.equal(await seedFrom(t, new MemoryBucket()), null);
+const seedFrom = async (t, bucket, from = '', isOver = undefined) =>
+  (await follow(t, bucket, { from, isOver })).seed;
+
+for (const autoRestore of ['wait', 'true'])
+  test(`with ${autoRestore}, a log begins empty if the bucket has no backup of its name`, async (t) => {
+    const memory = new MemoryBucket();
+    assert.deepEqual(await follow(t, memory, { autoRestore }), { seed: null, choices: [] });
+    await logIn(memory, { cluster: 'another' });
+    assert.deepEqual(await follow(t, memory, { autoRestore }), { seed: null, choices: [] });
+  });
+
+test('by default, a log neither begins with a backup of its name nor empty', async (t) => {
+  const memory = new MemoryBucket();
+  const { backup } = await logIn(memory);
+  const autoRestore = loggerSettings.autoRestore.fallback;
+  const { seed, choices } = await follow(t, memory, { autoRestore });
+  assert.match(seed, /must first choose/);
+  assert.deepEqual(choices, [backup]);
+  assert.ok((await follow(t, memory, { autoRestore, from: backup })).seed.snapshot);
+  assert.ok((await follow(t, memory, { autoRestore: 'true' })).seed.snapshot);
+  assert.deepEqual(await follow(t, memory, { autoRestore: 'false' }), { seed: undefined, choices: [] });
+});
+
+test('if two logs have continued from one backup, even true waits, and each choice can be restored', async (t) => {
+  const memory = new MemoryBucket();
+  const production = await logIn(memory);
+  const staging = await logIn(memory, { restoreFrom: production.backup, nowMs: 2000 });
+  const expected = [await production.save(), staging.backup];
+  const { seed, choices } = await follow(t, memory, { autoRestore: 'true' });
+  assert.match(seed, /must first choose/);
+  assert.deepEqual(choices.toSorted(), expected.toSorted());
+  for (const from of choices) assert.ok((await outcomeOf(t, memory, from)).snapshot);
 });
 
 for (const [how, from] of [

@@ -34,7 +34,11 @@ DLOG_SEGMENT_SIZE_BYTES: {{ . | quote }}
 {{- if or $url .restoreFrom }}
 DLOG_BUCKET_URL: {{ $url | quote }}
 DLOG_RESTORE_FROM: {{ .restoreFrom | quote }}
+{{- /* The default is left out, because a container of 0.12.0 that restarts during the upgrade would refuse it. */}}
+{{- if kindIs "bool" .autoRestore }}
 DLOG_AUTO_RESTORE: {{ quote .autoRestore }}
+{{- end }}
+DLOG_HELM_RELEASE: {{ quote $.Release.Name }}
 DLOG_BUCKET_BACKUP_MS: {{ include "distributed-logger.number" (list $ "bucket.backupMs" 100 86400000) | quote }}
 DLOG_BUCKET_HISTORY_MS: {{ include "distributed-logger.number" (list $ "bucket.historyMs" 1000 9007199254740991) | quote }}
 DLOG_BUCKET_RETENTION_MS: {{ include "distributed-logger.number" (list $ "bucket.retentionMs") | quote }}
