@@ -81,8 +81,7 @@ export function groupsIn({ groups }: SearchStats, fields: readonly string[]): Gr
       namespace: short(namespace),
       workload: short(values[at]),
     });
-    const group = byName.get(`${terms}`) ?? { names, terms, steps: new Map() };
-    byName.set(`${terms}`, group);
+    const group = byName.getOrInsertComputed(`${terms}`, () => ({ names, terms, steps: new Map() }));
     for (const { time, count } of buckets)
       if (count > 0) group.steps.set(stepOf(time), count + (group.steps.get(stepOf(time)) ?? 0));
   }

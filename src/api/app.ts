@@ -134,9 +134,8 @@ class AllowedMethods {
   /** Must be called before routes are added. */
   watch(app: FastifyInstance): void {
     app.addHook('onRoute', ({ url, method }) => {
-      const methods = this.#methods.get(url) ?? new Set();
+      const methods = this.#methods.getOrInsertComputed(url, () => new Set());
       for (const one of [method].flat()) methods.add(one);
-      this.#methods.set(url, methods);
     });
   }
 

@@ -123,8 +123,7 @@ class ProxyHandler {
     const { protocol, hostname, port } = request;
     const host = hostname.startsWith('[') ? hostname : inUrl(hostname);
     const proxy = proxyFor(`${protocol}//${host}:${port ?? ''}`, process.env);
-    const handler = this.#byProxy.get(proxy) ?? handlerFor(proxy);
-    this.#byProxy.set(proxy, handler);
+    const handler = this.#byProxy.getOrInsertComputed(proxy, () => handlerFor(proxy));
     return handler.handle(request, options);
   };
 

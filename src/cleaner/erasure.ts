@@ -72,8 +72,10 @@ export class ErasureStart {
       await this.#cutFirstBatch(partition, erasedBelow(erasure, id));
       const tombstonesBelow = tombstones.get(id);
       if (tombstonesBelow === undefined) continue;
-      const pass = passes.get(id) ?? new TombstonePass(this.#parts, this.#packer, tombstonesBelow);
-      passes.set(id, pass);
+      const pass = passes.getOrInsertComputed(
+        id,
+        () => new TombstonePass(this.#parts, this.#packer, tombstonesBelow),
+      );
       if (!(await pass.advance(partition, pace))) return false;
     }
     return true;

@@ -122,8 +122,7 @@ function podColours(): (pod: string) => (typeof POD_COLOURS)[number] {
   const numbers = new Map<string, number>();
   return (pod) => {
     if (numbers.size >= COLOURED_PODS_MAX) numbers.clear();
-    const number = numbers.get(pod) ?? numbers.size;
-    numbers.set(pod, number);
+    const number = numbers.getOrInsert(pod, numbers.size);
     return POD_COLOURS[number % POD_COLOURS.length] ?? 'cyan';
   };
 }

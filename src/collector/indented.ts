@@ -2,7 +2,6 @@
 // lines of one message are written at once. Frames and data are exempt, since a program may write them piece by piece.
 
 import { LEVEL_NAMES } from '../contract/level-names.ts';
-import { anyCase } from '../lib/any-case.ts';
 import type { Line, Time } from './line.ts';
 
 /** The lines of one write are at most this far apart. */
@@ -49,7 +48,7 @@ const LOGGED = startsLike(
   // .NET indents its messages by six.
   ` {1,4}[<>=x-]{2,3} ${REQUEST}`,
   raw` {1,4}${REQUEST}\S* \d{3} (in )?[\d.]+ ?m?s`,
-  raw` {1,4}${TIME}(${WORDS}\[?(${DATED_LEVELS})|\[?${anyCase(DATED_LEVELS)})`,
+  raw` {1,4}${TIME}(${WORDS}\[?(${DATED_LEVELS})|\[?(?i:${DATED_LEVELS}))`,
 );
 // These three may be events too, but are as common inside a report.
 const LEVEL = startsLike(` +(${EVENT_LEVELS}):? +[^ =]`);
@@ -59,20 +58,20 @@ const DETAIL = startsLike(` {1,4}(${TIME}|${REQUEST})`);
 const EXCEPTION_OF_NODE = startsLike(raw` ([A-Z]\w*)?Error: `);
 
 /** In lower case, a name such as "alert" is an ordinary word, unless punctuation marks it. */
-const levelIn = (names: string): string => raw`(\[?(${names})|([\[<|] ?|level=)${anyCase(names)})\b`;
+const levelIn = (names: string): string => raw`(\[?(${names})|([\[<|] ?|level=)(?i:${names}))\b`;
 const MARK = raw`(:|\t|  | ?\|)`;
 const HEAD = startsLike(raw`\S`, ` {1,4}${TIME}`);
 const IS_QUIET = startsLike(
-  ` *(${TIME})?(${WORDS}${levelIn(QUIET)}|${anyCase(QUIET)}${MARK})`,
-  raw` *(${TIME}${anyCase('info|debug')} |I\d{4} )`,
+  ` *(${TIME})?(${WORDS}${levelIn(QUIET)}|(?i:${QUIET})${MARK})`,
+  raw` *(${TIME}(?i:info|debug) |I\d{4} )`,
 );
 const MAY_BE_LOUD = startsLike(
-  raw` *(${TIME})?(${WORDS}${levelIn(LOUD)}|${anyCase(LOUD)}\b|[WEF]\d{4} )`,
+  raw` *(${TIME})?(${WORDS}${levelIn(LOUD)}|(?i:${LOUD})\b|[WEF]\d{4} )`,
   '.*(Error|Exception): ',
 );
 const IS_LOUD = startsLike(
   raw` +(${TIME})?${levelIn(LOUD)}[\]>:]? +[^ =]`,
-  raw` +${TIME}(${anyCase(LOUD)}${MARK}|\w*(Error|Exception): )`,
+  raw` +${TIME}((?i:${LOUD})${MARK}|\w*(Error|Exception): )`,
 );
 const IS_LOUD_LATER = startsLike(` +${TIME}${WORDS}${levelIn(LOUD)}`);
 

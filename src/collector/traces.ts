@@ -1,5 +1,4 @@
 // What the stack traces of common languages look like. join.ts uses these tests to put their lines together.
-import { anyCase } from '../lib/any-case.ts';
 import { startsLike } from './indented.ts';
 
 const { raw } = String;
@@ -87,10 +86,7 @@ export const beginsWithFrames = (record: string): boolean => FRAMES.test(record)
 export const hasFrames = (record: string): boolean => /\n[\t\f\r ]*[\t\n\f\r ]at /.test(record);
 
 const IN_MAIN_MODULE = new RegExp(raw`${TRACEBACK}\n[^\n]*, in (<module>|_run_module_as_main)\n`);
-const REPORT = startsLike(
-  raw`[WEF]\d{4} `,
-  raw`[^\n]{0,100}\b${anyCase('warn|warning|error|critical|fatal')}\b`,
-);
+const REPORT = startsLike(raw`[WEF]\d{4} `, raw`[^\n]{0,100}\b(?i:warn|warning|error|critical|fatal)\b`);
 
 /** The trace of an uncaught exception begins in the main module, and has nothing to do with the record before it. */
 export const isUncaught = (traceback: string, before: string): boolean =>

@@ -160,8 +160,13 @@ export async function findLines(
     }
     const { topic, topicId } = partition ?? { topic: file.topic, topicId: topicIdOf(id) };
     const index = Number(id.slice(id.lastIndexOf('-') + 1));
-    const lines = found.get(id) ?? { topic, topicId, partition: index, offsets: [], all: new Set() };
-    found.set(id, lines);
+    const lines = found.getOrInsertComputed(id, () => ({
+      topic,
+      topicId,
+      partition: index,
+      offsets: [],
+      all: new Set(),
+    }));
     count -= lines.all.size;
     for (const offset of offsets) lines.all.add(offset);
     count += lines.all.size;

@@ -102,8 +102,7 @@ export function describeTopic(
   context: KafkaContext,
 ): Described[] {
   const { given, defaultTimestampType } = settings;
-  const shared = sharedSettings.get(context) ?? new Map<string, Described>();
-  sharedSettings.set(context, shared);
+  const shared = sharedSettings.getOrInsertComputed(context, () => new Map<string, Described>());
   const defaults: Defaults = {
     ...loggerDefaults(source, context),
     'message.timestamp.type': defaultTimestampType,
@@ -115,9 +114,9 @@ export function describeTopic(
     const value = given[name];
     const own = value === undefined ? [] : [{ name, value, source: SOURCES.topic }];
     const key = `${name} ${defaults[name]} ${own.length} ${value}`;
-    const setting = shared.get(key) ?? described(name, kind.type, [...own, defaultOf(name, kind, defaults)]);
-    shared.set(key, setting);
-    return setting;
+    return shared.getOrInsertComputed(key, () =>
+      described(name, kind.type, [...own, defaultOf(name, kind, defaults)]),
+    );
   });
 }
 

@@ -109,9 +109,7 @@ export function createInstruments(build: Build) {
       return {
         cell(...labels) {
           const key = labels.join();
-          const cell = cells.get(key) ?? { labels, sum: 0 };
-          cells.set(key, cell);
-          return cell;
+          return cells.getOrInsert(key, { labels, sum: 0 });
         },
       };
     },

@@ -220,8 +220,11 @@ export class Arbiter {
   #findStalled(): void {
     const found: { holder: Holder; cost: number }[] = [];
     for (const holder of this.#holders) {
-      const progress = this.#progress.get(holder) ?? { movedBytes: null, pauseMs: 0, allowedMs: STALL_MS };
-      this.#progress.set(holder, progress);
+      const progress = this.#progress.getOrInsert(holder, {
+        movedBytes: null,
+        pauseMs: 0,
+        allowedMs: STALL_MS,
+      });
       if (hasProgressed(holder, progress)) noteProgress(progress, holder.movedBytes);
       else progress.pauseMs += POLL_MS;
       const overdue = progress.pauseMs / progress.allowedMs;

@@ -63,9 +63,7 @@ export class MemoryBudget {
   of(kind: Kind & Resource): AwaitedAccount;
   of(kind: Kind): Account;
   of(kind: Kind): Account {
-    const account = this.#accounts.get(kind) ?? this.#open(kind);
-    this.#accounts.set(kind, account);
-    return account;
+    return this.#accounts.getOrInsertComputed(kind, () => this.#open(kind));
   }
 
   #open(kind: Kind): Account {

@@ -34,8 +34,12 @@ export function takenBytesOf(socket: Socket): number | null {
   // Without these fields, only whole writes count.
   const { fd = -1, bytesWritten, writeQueueSize } = tcpHandleOf(socket) ?? {};
   const acceptedBytes = (bytesWritten ?? socket.bytesWritten) - (writeQueueSize ?? socket.writableLength);
-  const reader = readers.get(socket) ?? { acceptedBytes: -1, queuedBytes: 0, drainedBytes: 0, calmTables: 0 };
-  readers.set(socket, reader);
+  const reader = readers.getOrInsert(socket, {
+    acceptedBytes: -1,
+    queuedBytes: 0,
+    drainedBytes: 0,
+    calmTables: 0,
+  });
   if (fd < 0) reader.calmTables = CALM_TABLES_MIN;
   else if (acceptedBytes !== reader.acceptedBytes) reader.calmTables = 0;
   else {

@@ -193,8 +193,7 @@ export function selects(patterns: readonly string[] | undefined, name: string): 
   if (patterns === undefined) return true;
   if (patterns.length <= SCANNED_PATTERNS_MAX)
     return patterns.some((one) => (isPrefix(one) ? name.startsWith(one.slice(0, -1)) : name === one));
-  const selector = selectors.get(patterns) ?? selectorOf(patterns);
-  selectors.set(patterns, selector);
+  const selector = selectors.getOrInsertComputed(patterns, () => selectorOf(patterns));
   return selector(name);
 }
 

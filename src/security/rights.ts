@@ -240,8 +240,7 @@ export class Rights {
     const leases = this.#leases[role];
     if (!leases.has(topic) && leases.size >= living.names.length + NAMED_MAX)
       for (const [name, { answer }] of leases) if (typeof answer !== 'number' && leases.delete(name)) break;
-    const lease = leases.get(topic) ?? new Lease(now);
-    leases.set(topic, lease);
+    const lease = leases.getOrInsertComputed(topic, () => new Lease(now));
     const [former, wasValid] = [lease.answer ?? null, lease.isValid];
     await lease.renew(() => review(role, topic), RENEW_MS * this.#periodsOf([role, topic], periods), retryMs);
     // It was evicted during its review.

@@ -94,9 +94,7 @@ export function createMetrics(settings: Pick<Settings, 'topics' | 'queueBytes'>,
     countLosses: (reason: LossReason, count = 1): void => losses.labels(reason).inc(count),
     /** The caller adds to the result. */
     excludedBy(expression: string): { lines: number } {
-      const dropped = excluded.get(expression) ?? { lines: 0 };
-      excluded.set(expression, dropped);
-      return dropped;
+      return excluded.getOrInsert(expression, { lines: 0 });
     },
     scrape: async () => ({ contentType: registry.contentType, body: await registry.metrics() }),
   };

@@ -17,7 +17,7 @@ const bySize = unit('cleaner/size-expiry');
 
 const READING: Faults = {
   'merged batches share one log time': [MERGED, 'logTime: logMs - timeMs', 'logTime: 0', merged],
-  'merged batches share one epoch and producer': [MERGED, 'kinds.get(text) ?? kinds.size', '0', merged],
+  'merged batches share one epoch and producer': [MERGED, 'kinds.getOrInsert(text, kinds.size)', '0', merged],
   'merging closes the gaps of compaction': [MERGED, 'gap: baseOffsetOf(plain) - offset', 'gap: 0', merged],
   'a malformed batch is merged': [
     MERGING,
@@ -49,12 +49,6 @@ const READING: Faults = {
     'if (offset < block.to) return Math.max(block.from, offset);',
     'if (offset >= 0) return Math.min(block.to, Math.max(block.from, offset));',
     merger,
-  ],
-  'a frame that fills its chunk gets a second one': [
-    'src/batch/compress.ts',
-    '=== EMPTY_FRAME.length',
-    '< 0',
-    unit('batch/compress'),
   ],
 };
 

@@ -51,7 +51,7 @@ export const OWNER_MUTANTS = {
   ...withoutEach('search/thread/engine.ts', 'search/thread/scheduler', ['${output.kind}', '${query}']),
   ...without('search/thread/scheduler.ts', 'search/thread/scheduler', '[caller, question]', ['caller']),
   ...withoutEach('search/records/needle-search.ts', 'search/twins', ['${isStored}']),
-  ...withoutEach('search/fields/zones.ts', 'search/twins', ['${zone}', '${Math.floor(ms / STEP_MS)}']),
+  ...withoutEach('search/fields/zones.ts', 'search/twins', ['${zone}', '${step}']),
   ...withoutEach('search/trouble/masks.ts', 'search/twins', [
     '${this.#numberOf(filter.block.head)}',
     '${name}',
@@ -137,9 +137,9 @@ export const OWNER_MUTANTS = {
   ...without(
     'security/rights.ts',
     'security/twins',
-    'leases.get(topic) ?? new Lease',
-    ['leases.get(topic)'],
-    '[...leases.values()].at(-1)',
+    'leases.getOrInsertComputed(topic,',
+    ['topic'],
+    '[...leases.keys()].at(-1) ?? topic',
   ),
   ...without('security/audit.ts', 'security/twins', '${user} ${address} ${action} ${outcome}', [
     'user',

@@ -198,8 +198,7 @@ export async function writeAndDrain(
   signal: AbortSignal,
 ): Promise<boolean> {
   if (signal.aborted) return false;
-  // Node.js 26.12 (but not 26.15) counts a string's bytes in the response and its characters in the socket, so `drain` may never come.
-  if (response.write(typeof text === 'string' ? Buffer.from(text) : text)) return true;
+  if (response.write(text)) return true;
   try {
     await once(response, 'drain', { signal });
     return true;

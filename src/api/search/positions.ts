@@ -27,9 +27,8 @@ export function offsetsOf(
   const offsets = new Map<number, number[]>();
   for (const [at, extent] of all.entries()) {
     if (!listed.has(extent.topic)) continue;
-    const ofTopic = offsets.get(tagOf(extent.topic)) ?? [];
+    const ofTopic = offsets.getOrInsert(tagOf(extent.topic), []);
     ofTopic[extent.partition.index] = offsetOf(extent, at);
-    offsets.set(tagOf(extent.topic), ofTopic);
   }
   return offsets;
 }

@@ -73,9 +73,9 @@ export const adminHandlers = (source: AdminSource) =>
       for (const log of await existing(topics, context)) {
         if (loopShare.spent()) await loopShare.turn();
         const partitionSize = await log.storedBytes().catch(asUnknownSize);
-        const sizes = byTopic.get(log.name) ?? [];
-        sizes.push({ partitionIndex: log.index, partitionSize, offsetLag: 0, isFutureKey: false });
-        byTopic.set(log.name, sizes);
+        byTopic
+          .getOrInsert(log.name, [])
+          .push({ partitionIndex: log.index, partitionSize, offsetLag: 0, isFutureKey: false });
       }
       const directory = {
         errorCode: KAFKA_ERRORS.NONE,

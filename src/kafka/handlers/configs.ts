@@ -85,9 +85,7 @@ const plainSettings = new WeakMap<Described, Described>();
 
 /** Topics that share a setting's object share the result too. */
 function withoutSynonyms(setting: Described): Described {
-  const plain = plainSettings.get(setting) ?? { ...setting, synonyms: [] };
-  plainSettings.set(setting, plain);
-  return plain;
+  return plainSettings.getOrInsertComputed(setting, () => ({ ...setting, synonyms: [] }));
 }
 
 function settingsOf(

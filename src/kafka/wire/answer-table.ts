@@ -83,9 +83,7 @@ export class AnswerTable {
 
   free(entry: Entry): void {
     const size = sizeOf(this.#get(entry, KEY_WORDS), this.#get(entry, ANSWER_BYTES));
-    const free = this.#free.get(size) ?? [];
-    free.push(entry);
-    this.#free.set(size, free);
+    this.#free.getOrInsert(size, []).push(entry);
   }
 
   /** Notes where a request names the entry. Requests are numbered from 1. */

@@ -147,7 +147,7 @@ const TIME_ZONE: Values = {
   parse(text) {
     if (text === '') return text;
     try {
-      new Intl.DateTimeFormat('en', { timeZone: text }).format(0);
+      new Temporal.ZonedDateTime(0n, text);
       return /^UTC$|\/|^[+-]/.test(text) ? text : null;
     } catch {
       return null;

@@ -132,9 +132,7 @@ export class Collectors {
       [this.#epoch, this.#startMs] = [epoch, this.#parts.dateMs()];
     }
     if (epoch === null) return null;
-    const cluster = this.#clusters.get(remote) ?? new Cluster(this.#startMs);
-    this.#clusters.set(remote, cluster);
-    return cluster;
+    return this.#clusters.getOrInsertComputed(remote, () => new Cluster(this.#startMs));
   }
 
   /** For each append that has succeeded. */

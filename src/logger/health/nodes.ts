@@ -96,10 +96,9 @@ export function remoteNodesCheck(leads: () => boolean, now: () => number) {
   }
 
   function list(cluster: string, names: readonly string[]): void {
-    const nodes = clusters.get(cluster) ?? new ExpectedNodes();
+    const nodes = clusters.getOrInsertComputed(cluster, () => new ExpectedNodes());
     nodes.listedMs = now();
     nodes.list(names, now());
-    clusters.set(cluster, nodes);
   }
 
   const hear = (cluster: string, name: string): void => clusters.get(cluster)?.hear(name, now());

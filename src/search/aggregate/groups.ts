@@ -80,8 +80,7 @@ function measureIn(cell: Cell, kind: Quantity['kind']): Measure {
 }
 
 function addTo(cells: Map<number, Cell>, number: number, cell: Cell): void {
-  const sum = cells.get(number) ?? { count: 0 };
-  cells.set(number, sum);
+  const sum = cells.getOrInsert(number, { count: 0 });
   sum.count += cell.count;
   for (const [kind, measure] of measuresOf(cell)) measureIn(sum, kind).merge(measure);
   if (cell.shareCount !== undefined) sum.shareCount = (sum.shareCount ?? 0) + cell.shareCount;
@@ -336,8 +335,7 @@ export class Groups {
     const adderOf = (place: number): AddCell | null => {
       if (this.#groupBytes > maxBytes) return null;
       const key = ofGroups.keys[place] as number;
-      const group = groups.get(key) ?? this.#groupAt(fields, place);
-      groups.set(key, group);
+      const group = groups.getOrInsertComputed(key, () => this.#groupAt(fields, place));
       return this.#adderOf(group, commonAt(place));
     };
     selection.count(all, adderOf, this.#bucketOf);

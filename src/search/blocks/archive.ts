@@ -115,13 +115,12 @@ export class Archive {
     const [, versions, times, name] = KEY.exec(key) ?? [];
     const { from, to, maxMs, lastLogMs } = headIn(key);
     if (name === undefined || !(from < to && maxMs >= 0)) return;
-    const lists = this.lists.get(name) ?? {
+    const lists = this.lists.getOrInsertComputed(name, () => ({
       current: new SpanList(),
       outdated: new SpanList(),
       other: new SpanList(),
       replaced: [],
-    };
-    this.lists.set(name, lists);
+    }));
     const object = { from, to, folder, key, lastLogMs };
     this.size += 1;
     const readable = isOutdated({ revision: revisionIn(key) }) ? lists.outdated : lists.current;

@@ -89,9 +89,7 @@ export class Indexes {
 
   of(partition: PartitionState, reader: PartitionReader): Promise<PartitionIndex> {
     const name = nameOf(partition);
-    const opening = this.#opening.get(name) ?? this.#open(partition, reader);
-    this.#opening.set(name, opening);
-    return opening;
+    return this.#opening.getOrInsertComputed(name, () => this.#open(partition, reader));
   }
 
   /** Empty while the index cannot be checked because its last record is in a bucket that fails. A search may not need that bucket. */

@@ -7,7 +7,6 @@
 // A format needs a row only for its fields, or if text.ts does not find its level and time. Of two rows that match, one that
 // begins with TIME wins, or else the first. V8 backtracks, so a repetition has a bound, or ends at a character that it cannot take.
 // All groups have names, and no field begins or ends within a word: records/sieve.ts relies on that.
-import { anyCase } from '../../lib/any-case.ts';
 import { LOUD_LEVELS } from './levels.ts';
 import { CLOCK, type Groups } from './times.ts';
 
@@ -30,7 +29,7 @@ const at = (...parts: string[]): RegExp => new RegExp(`^${parts.join('')}`);
 const RFC_3339 = raw`\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d{1,9})?(?:Z|[+-]\d\d:?\d\d)`;
 const TIME = raw`(?<time>(?:\d\d\d\d(?:[/-]\d\d[/-])?\d\d(?:T|  ?))?\d\d?:\d\d:\d\d(?:[.,]\d+)?(?!\d)(?:Z| ?[+-][\d:]{2,5}| (?!INFO|WARN|LOG)[A-Z]{3,4})?)`;
 const LEVEL = `(?<level>${LOUD_LEVELS})`;
-const NO_LEVEL = raw`(?!\[?${anyCase(`${LOUD_LEVELS}|ERR|WRN|INF|DBG`)}\]?:? )`;
+const NO_LEVEL = raw`(?!\[?(?i:${LOUD_LEVELS}|ERR|WRN|INF|DBG)\]?:? )`;
 const PID = raw`(?<pid>\d{1,10})`;
 const HOST = raw`${NO_LEVEL}(?<hostname>\w[\w.@/:-]{0,255}(?<!:))`;
 const TAG = raw`${NO_LEVEL}(?<service>[\w/][^\s:[(]{0,127})(?:\([^\s)]{1,64}\))?`;

@@ -1,10 +1,9 @@
 // Tells a measurement or a counter from an exception whose name looks the same: `PositionError: 0.3 m` from `ApiError: 503`.
-import { anyCase } from '../../lib/any-case.ts';
 
 const { raw } = String;
 
-const SWITCH = anyCase('on|off|yes|no|true|false|none|null|nil|enabled|disabled|nan|n/a');
-const NAN = anyCase('nan');
+const SWITCH = '(?i:on|off|yes|no|true|false|none|null|nil|enabled|disabled|nan|n/a)';
+const NAN = '(?i:nan)';
 const SIGN = raw`[-+±~]?\.?`;
 const NUMBER = raw`${SIGN}\d+(?:,\d{3})*(?:\.\d+)?(?:[eE][-+]?\d+)?`;
 const UNIT =

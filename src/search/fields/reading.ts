@@ -38,7 +38,6 @@ export function readingOf(settings: ReadingSettings | null): Reading {
   const { pattern, zone } = settings;
   if (pattern === null) return { match: null, zone };
   if (patterns.size >= PATTERNS_MAX) patterns.clear();
-  const match = patterns.get(pattern) ?? matcherOf(pattern);
-  patterns.set(pattern, match);
+  const match = patterns.getOrInsertComputed(pattern, () => matcherOf(pattern));
   return { match, zone };
 }

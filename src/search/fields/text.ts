@@ -1,7 +1,6 @@
 // The level and time of a line of text: from the groups of its format, or else from its start.
 
 import type { Level } from '../../contract/search.ts';
-import { anyCase } from '../../lib/any-case.ts';
 import type { Fields } from './json.ts';
 import { LOUD_LEVELS, levelInText, markedLevelOf, syslogLevelOf } from './levels.ts';
 import { type Groups, type Surroundings, TIME_PARTS, timeAt, timeOf, timeOfParts } from './times.ts';
@@ -36,7 +35,7 @@ export function timeOfGroups(groups: Groups, around: Surroundings): number | nul
 
 /** What may stand before the time: a bracket, a level, Ruby's letter, or a name in brackets. After other words, a time is data. */
 const BEFORE_TIME = new RegExp(
-  String.raw`(?:\[? ?${anyCase(LOUD_LEVELS)} *\]?[\s:|-]+|[DIWEF], |\[[A-Za-z][\w.:/-]{0,63} *\] ?)?[[(]?`,
+  String.raw`(?:\[? ?(?i:${LOUD_LEVELS}) *\]?[\s:|-]+|[DIWEF], |\[[A-Za-z][\w.:/-]{0,63} *\] ?)?[[(]?`,
   'y',
 );
 

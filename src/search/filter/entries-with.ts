@@ -14,7 +14,7 @@ interface Wanted {
 
 /** Null unless the text is ASCII. */
 const patternOf = remembered(({ text }: Wanted) =>
-  /^[ -~]+$/.test(text) ? new RegExp(text.replace(/\W/g, '\\$&'), 'gi') : null,
+  /^[ -~]+$/.test(text) ? new RegExp(RegExp.escape(text), 'gi') : null,
 );
 
 /** By entry: YES if it may show the text. */

@@ -43,9 +43,8 @@ export class Tails {
     const tails = all.flatMap((served) => {
       const plan = this.copiedOf(served);
       if (plan === null) return [];
-      const asked = this.#asked.get(served.index) ?? { waited: 0, atMs: 0, isDeclined: false };
+      const asked = this.#asked.getOrInsert(served.index, { waited: 0, atMs: 0, isDeclined: false });
       asked.waited += 1;
-      this.#asked.set(served.index, asked);
       return { served, ...asked, rows: plan.to - plan.from, sizeBytes: plan.sizeBytes };
     });
     // Only a tail that the leader has been asked for shows that it is behind.

@@ -2,7 +2,6 @@
 // also paste lines that contain SQL or bars, so each rule asks for more than a keyword.
 
 import type { SearchHint } from '../../contract/search.ts';
-import { anyCase } from '../../lib/any-case.ts';
 import { textBeforeFilters } from './pasted.ts';
 
 const { raw } = String;
@@ -84,7 +83,7 @@ const LANGUAGES: readonly Language[] = [
   },
   {
     shows: new RegExp(
-      raw`^${anyCase(raw`select\s.+\sfrom\s+${LOG_TABLE}`)}|^(?:WHERE\s|where\s+[\w.]+\s*[=<>!])|^(?:[\w.]+\s*[=<>!]+\s*[^\s=<>!]\S*\s+${anyCase('and|or')}\s+)*${SQL_TEST}`,
+      raw`^(?i:select\s.+\sfrom\s+${LOG_TABLE})|^(?:WHERE\s|where\s+[\w.]+\s*[=<>!])|^(?:[\w.]+\s*[=<>!]+\s*[^\s=<>!]\S*\s+(?i:and|or)\s+)*${SQL_TEST}`,
     ),
     detail:
       'This looks like SQL. Write conditions such as level:>=error AND status:(500 OR 502), path:*cart*, ms:[1 TO 5] or NOT user:*.',

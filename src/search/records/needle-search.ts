@@ -27,7 +27,7 @@ export function searchOf(text: string, isStored: boolean): NeedleSearch {
 
 /** Any digit may stand at the positions `unknown`. */
 function searchInText(needle: string, unknown: ReadonlySet<number>): NeedleSearch {
-  const atoms = Array.from(needle, (one, at) => (unknown.has(at) ? '\\d' : one.replace(/\W/, '\\$&')));
+  const atoms = Array.from(needle, (one, at) => (unknown.has(at) ? '\\d' : RegExp.escape(one)));
   // It has no repetition, so V8 never backtracks far.
   const pattern = new RegExp(atoms.join(''), 'gi');
   return (bytes, from, to) => {

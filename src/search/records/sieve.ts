@@ -25,7 +25,7 @@ interface LabelTest {
 
 const needleTestOf = remembered((needle: Needle): LabelTest => {
   // A literal, so V8 never backtracks far.
-  const pattern = new RegExp(needle.text.replace(/\W/g, '\\$&'), 'i');
+  const pattern = new RegExp(RegExp.escape(needle.text), 'i');
   return {
     inBytes: (_, text) => text.includes('\\') || pattern.test(text),
     inValues: remembered(({ values }: Fields) => pattern.test(values.join('\n'))),

@@ -25,9 +25,11 @@ export class GroupCalls {
   /** `at` is the number of the read in `Recorded`. */
   addRead({ group: name, offset, records }: ReadCall, at: number): void {
     if (name === undefined || records.length === 0) return;
-    const group = this.#groups.get(name) ?? { base: typeof offset === 'number' ? offset : null, reads: [] };
+    const group = this.#groups.getOrInsert(name, {
+      base: typeof offset === 'number' ? offset : null,
+      reads: [],
+    });
     group.reads.push(at);
-    this.#groups.set(name, group);
   }
 
   addCommit(commit: Commit): void {
