@@ -9,7 +9,7 @@ const SUMMARY = 'src/search/summaries/summary.ts';
 
 const periods = unit('search/periods');
 const followers = unit('search/followers');
-const copies = { tests: ['test/compat/rebuild-copies.test.ts'] };
+const copies = unit('search/copied-blocks');
 const askedWith = (field: string) =>
   [COPIER, 'nameOf(partition)', `nameOf({ ...partition, ${field} })`, unit('search/copier')] as const;
 

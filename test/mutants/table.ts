@@ -6,6 +6,7 @@ import { ACCESS_MUTANTS } from './access.ts';
 import { ALERT_MUTANTS } from './alerts.ts';
 import { AUDIT_MUTANTS } from './audit.ts';
 import { BACKUP_MUTANTS } from './backups.ts';
+import { BLOCK_COPY_MUTANTS } from './block-copies.ts';
 import { BUCKET_MUTANTS } from './bucket.ts';
 import { BUCKET_INDEX_MUTANTS } from './bucket-index.ts';
 import { BUDGET_MUTANTS } from './budgets.ts';
@@ -450,6 +451,7 @@ export const SOURCE_MUTANTS: Readonly<Record<string, SourceMutant>> = {
   ...ALERT_MUTANTS,
   ...AUDIT_MUTANTS,
   ...INDEX_MUTANTS,
+  ...BLOCK_COPY_MUTANTS,
   ...WATCHER_MUTANTS,
   ...CLEANER_MUTANTS,
   ...ERASURE_MUTANTS,

@@ -46,7 +46,8 @@ for (const [what, reply] of Object.entries({
   'is too large': (at) => ({ ...partAt(at), sizeBytes: 2 ** 24 + 1, base64: 'A'.repeat(2 ** 20) }),
 }))
   test(`a block that ${what} gives no copy`, async () => {
-    assert.equal(await copying({ peer: reply }).copy(), null);
+    // A failed `assert.equal` would take minutes to print a large block.
+    assert.ok((await copying({ peer: reply }).copy()) === null);
   });
 
 test('a block of a given revision comes only from the leader, and any other first from the leader', async () => {
@@ -64,4 +65,15 @@ test('a follower waits only for the leader, and only if no other logger has the 
 test('a block that the leader joins during the copy is asked for again', async () => {
   const leader = (at) => ({ ...partAt(at), to: at === 0 ? 9 : 20 });
   assert.equal(await copying({ leader }).copy(), 'later');
+});
+
+for (const [what, change] of Object.entries({ 'first offset': { from: 1 }, size: { sizeBytes: 12 } }))
+  test(`a block whose ${what} changes during the copy is asked for again`, async () => {
+    const leader = (at) => ({ ...partAt(at), ...(at > 0 && change) });
+    assert.equal(await copying({ leader }).copy(), 'later');
+  });
+
+test('a logger that has deleted a block during the copy is still asked for the next one', async () => {
+  const { asked, copy } = copying({ peer: (at) => (at === 0 ? partAt(0) : null) });
+  assert.deepEqual([await copy(), await copy(), asked.length], [null, null, 2]);
 });

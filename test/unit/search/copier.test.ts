@@ -1,4 +1,4 @@
-// Which blocks a logger asks for. full-volume.test.ts has those that it gives and takes.
+// Which blocks a logger asks for. copied-blocks.test.ts has those that it gives and takes.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { loggerOf } from '../../support/search-engine.ts';

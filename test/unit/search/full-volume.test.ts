@@ -1,21 +1,19 @@
 // The index when room is short, when it is being rebuilt, and when its blocks are full.
 import assert from 'node:assert/strict';
-import { readFileSync, rmSync } from 'node:fs';
+import { rmSync } from 'node:fs';
 import { describe, it } from 'node:test';
 import { labels, queryRange, series, volume } from '../../../src/api/loki/answers.ts';
 import { coverageOf } from '../../../src/api/search/coverage.ts';
 import { committedIn } from '../../../src/api/search/extents.ts';
 import { nowOf } from '../../../src/api/search/positions.ts';
 import { SearchRun } from '../../../src/api/search/run.ts';
-import { INDEX_VERSION } from '../../../src/search/blocks/block.ts';
-import { nameOf } from '../../../src/search/blocks/indexes.ts';
 import { queryOf } from '../../../src/search/filter/query.ts';
-import { decodeCursor, stateOf } from '../../../src/search/index.ts';
+import { decodeCursor } from '../../../src/search/index.ts';
 import { Summary } from '../../../src/search/summaries/summary.ts';
 import { collectedBatches } from '../../support/ingest.ts';
 import { Random } from '../../support/random.ts';
 import { indexed } from '../../support/search-block.ts';
-import { ALWAYS, askerOf, damage, loggerOf, NEVER, rows } from '../../support/search-engine.ts';
+import { ALWAYS, askerOf, loggerOf, NEVER, rows } from '../../support/search-engine.ts';
 import { ModelTopic, START_MS } from '../../support/search-model.ts';
 
 const MINUTE_MS = 60_000;
@@ -32,7 +30,6 @@ function append(topic, minutes: number, laterMs = MINUTE_MS) {
 }
 
 const topicOf = (minutes: number, laterMs?: number) => append(new ModelTopic(1), minutes, laterMs);
-const contentsOf = (logger) => logger.files().map((path) => readFileSync(path));
 
 describe('with little room', () => {
   /** The index and the free space share `room.bytes`. */
@@ -246,99 +243,6 @@ it('a count that ends early says how far back it is whole, and how to narrow it'
   assert.deepEqual([code, Number(searched)], ['time-limit', matches]);
   const { matches: later } = await logger.search({ ...COUNTS, sinceMs: Date.parse(time) + 1 });
   assert.ok(later <= matches && matches <= later + 10);
-});
-
-describe("another logger's blocks", () => {
-  /** A logger without an index, beside `source`. `change` may alter each copy. */
-  function beside(source, topic, change = (bytes) => bytes) {
-    const copyBlock = async (wanted) => {
-      const part = await source.engine.blockPart(wanted, 0);
-      return part && change(Buffer.from(part.base64, 'base64'));
-    };
-    // Its own blocks have another size, so they cannot be taken for copies.
-    return loggerOf(topic, { sizes: { ...SIZES, blockBytes: 3000 }, copyBlock });
-  }
-
-  async function sourceOf(topic) {
-    const source = loggerOf(topic, { sizes: SIZES });
-    await source.index();
-    return source;
-  }
-
-  const copiesIn = (logger, source): number =>
-    contentsOf(logger).filter((own) => contentsOf(source).some((other) => other.equals(own))).length;
-
-  it('fill an empty index, and answer without the records', async () => {
-    const topic = topicOf(200);
-    using source = await sourceOf(topic);
-    append(topic, 3);
-    using logger = beside(source, topic);
-    await logger.index();
-    assert.ok(copiesIn(logger, source) >= source.files().length - 3 && source.files().length > 20);
-    const found = await logger.search({ ...COUNTS, query: 'paid' });
-    assert.partialDeepStrictEqual(found, { matches: 2030, readBytes: 0 });
-  });
-
-  for (const [what, own, change] of [
-    ['describe other records', () => topicOf(60, 2 * MINUTE_MS)],
-    ['are cut off', () => topicOf(60), (bytes) => bytes.subarray(0, -1)],
-    ['are empty', () => topicOf(60), () => Buffer.alloc(0)],
-    ['have a damaged head', () => topicOf(60), (bytes) => bytes.fill(0, 36, 52)],
-  ])
-    it(`are not taken if they ${what}`, async () => {
-      using source = await sourceOf(topicOf(60));
-      const topic = own();
-      using alone = beside({ engine: { blockPart: () => null } }, topic);
-      using logger = beside(source, topic, change);
-      await alone.index();
-      await logger.index();
-      assert.deepEqual(contentsOf(logger), contentsOf(alone));
-    });
-
-  it("are not taken beyond this logger's commit", async () => {
-    using source = await sourceOf(topicOf(60));
-    using logger = beside(source, topicOf(33));
-    await logger.index();
-    assert.partialDeepStrictEqual(logger.engine.indexer.state, { indexed: 330, lag: 0, problem: null });
-  });
-
-  it('are built from the records once they have proved damaged', async () => {
-    const topic = topicOf(60);
-    using source = await sourceOf(topic);
-    using logger = beside(source, topic, (bytes) => bytes.fill(1, 200));
-    await logger.index();
-    assert.equal((await logger.search(COUNTS)).matches, 600);
-    await logger.index();
-    assert.partialDeepStrictEqual(await logger.search(COUNTS), { matches: 600, readBytes: 0 });
-  });
-
-  it('do not replace the blocks below a gap', async () => {
-    const topic = topicOf(200);
-    using source = loggerOf(topic, { sizes: SIZES });
-    using logger = beside(source, topic);
-    await logger.index();
-    await source.index();
-    const files = logger.files();
-    damage(files, 'delete', 20);
-    await logger.restart().index();
-    assert.deepEqual(logger.files().slice(0, 20), files.slice(0, 20));
-  });
-
-  it('are given only for the same version, settings and erasures, and with all their records', async () => {
-    const topic = topicOf(0);
-    const records = Array.from({ length: 5 }, (_, at) => ({ value: 'paid', isCompacted: at === 1 }));
-    topic.append([{ partition: 0, laterMs: 1, codec: 'none', records }]);
-    using source = await sourceOf(topic);
-    const state = stateOf(topic.partition(0));
-    const partOf = (changed = {}) =>
-      source.engine.blockPart({ version: INDEX_VERSION, name: nameOf(state), offset: 2, ...changed }, 0);
-    assert.partialDeepStrictEqual(await partOf(), { from: 0, to: 5 });
-    assert.equal(await partOf({ version: INDEX_VERSION + 1 }), null);
-    assert.equal(await partOf({ name: nameOf({ ...state, erasedBelow: 1 }) }), null);
-    topic.partition(0).compact();
-    await source.wipe().index();
-    assert.equal(await partOf(), null);
-  });
 });
 
 describe('a block', () => {
