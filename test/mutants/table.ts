@@ -18,6 +18,7 @@ import { EMBEDDED_MUTANTS } from './embedded.ts';
 import { ERASURE_MUTANTS } from './erasure.ts';
 import { EXPIRY_MUTANTS } from './expiry.ts';
 import { KEEPING_MUTANTS } from './keeping.ts';
+import { LINE_ERASURE_MUTANTS } from './line-erasure.ts';
 import { LOG_FILE_MUTANTS } from './log-files.ts';
 import { MERGED_DAYS_MUTANTS } from './merged-days.ts';
 import { MERGING_MUTANTS } from './merging.ts';
@@ -455,6 +456,7 @@ export const SOURCE_MUTANTS: Readonly<Record<string, SourceMutant>> = {
   ...WATCHER_MUTANTS,
   ...CLEANER_MUTANTS,
   ...ERASURE_MUTANTS,
+  ...LINE_ERASURE_MUTANTS,
   ...MERGING_MUTANTS,
 };
 

@@ -88,10 +88,13 @@ export const eraserFor = ({ log, appends, cleaner, bucket }, more = {}) =>
       },
       role: { kind: more.role ?? 'leader' },
       members: (more.members ?? ['self']).map((id) => ({ id })),
-      confirmLeadership: async () => {},
+      confirmLeadership: more.confirmLeadership ?? (async () => {}),
     },
-    transport: { connectedIds: () => more.connected ?? [], calls: { serve() {}, call: more.call } },
-    service: { topics: { default: { name: 'default' } } },
+    transport: {
+      connectedIds: () => more.connected ?? [],
+      calls: { serve: more.serve ?? (() => {}), call: more.call },
+    },
+    service: { topics: { default: { name: 'default', topicId: more.defaultId } } },
     searches: { hasErased: () => more.isIndexErased ?? true },
     storage: { appends, cleaner, bucket },
   });

@@ -97,6 +97,9 @@ test('an attribute goes with the last line that has it, and not before', async (
 test('lines that share large fields with erased ones cannot make a batch unreadable', async () => {
   const batch = await columnsOf(storedLines(withUser('u'.repeat(16_000), 4500)));
   const result = await overwritten(batch, (from, to) => to - from > 1 || from % 2 === 1);
+  // With its own copy of the fields for each remaining line, the batch would grow by 36 MB.
+  const grownBytes = (await unmerged(result)).length - (await unmerged(batch)).length;
+  assert.ok(grownBytes < 9 * 1024 * 1024, `${grownBytes}`);
   const rows = await read(result);
   assert.deepEqual([rows.length, rows.filter(({ value }) => value === '[erased]').length], [4500, 2250]);
   assert.ok(rows.every(({ offset, line }) => offset % 2 === 1 || line.fields.length > 16_000));
@@ -130,3 +133,16 @@ test('a Loki entry keeps its time and labels, and another record only its key', 
     ],
   );
 });
+
+for (const [what, members] of Object.entries({
+  'a stream with an unknown name': {
+    attributes: { 'log.iostream': 'hunter2' },
+    resource: { attributes: {} },
+  },
+  'a resource without attributes': { resource: { password: 'hunter2' } },
+}))
+  test(`${what} is the program's own text, and is erased`, async () => {
+    const value = Buffer.from(JSON.stringify(members));
+    const batch = encodeBatch([{ value }], { timestampMs: NOON_MS, producer: null });
+    assert.equal(await holds(await overwritten(batch, () => true), 'hunter2'), false);
+  });

@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { LINE_ERASURE_LIMITS } from '../../../src/contract/index.ts';
+import { owns } from '../../../src/export/files.ts';
 import { copiesOfLines, findLines, foldersOfLines } from '../../../src/export/index.ts';
 import { DEFAULT_PLACE, encodeOffsets, noteErasure } from '../../../src/log/index.ts';
 import { URL } from '../../support/bucket-leader.ts';
@@ -112,13 +114,16 @@ test('a run that an erasure has overtaken cleans the file that it has written ov
   assert.deepEqual(await log.messages(), ['a']);
 });
 
-test('exactly one of several workers cleans a file', async () => {
+test('of several workers, only the owner of a file cleans it', async () => {
   const log = await tableWith(['a', 'hunter2']);
   await erase(log, [1]);
   await log.save();
-  const written = [];
-  for (const index of [0, 1, 2]) written.push((await log.run({ worker: { index, count: 3 } })).files);
-  assert.deepEqual(written.sort(), [0, 0, 1]);
+  const workers = [0, 1, 2].map((index) => ({ index, count: 3 }));
+  const isOwner = (worker): boolean => owns(worker, 'default-0', 0);
+  // The owner comes last, because the others would find nothing to do after it.
+  for (const worker of workers.filter((one) => !isOwner(one)))
+    assert.equal((await log.run({ worker })).files, 0);
+  assert.equal((await log.run({ worker: workers.find(isOwner) })).files, 1);
   assert.deepEqual(await log.messages(), ['a']);
 });
 
@@ -183,4 +188,95 @@ test('a restored log needs an export with --take-over, and takes no offsets from
   assert.match(survey.obstacle, /restored to a state older than .*1-2\.parquet/);
   await log.run({ source });
   assert.deepEqual(await log.messages(), ['innocent']);
+});
+
+test('a damaged file does not keep the others from being cleaned, and is cleaned once it can be read', async () => {
+  const log = await tableWith(['a', 'hunter2'], ['b', 'hunter2']);
+  const { objects } = log.memory;
+  const [key] = log.keys();
+  const intact = objects.get(key);
+  objects.set(key, Buffer.from('no Parquet'));
+  await erase(log, [1, 3]);
+  assert.match((await log.saveAndRun()).problems.join(), /0-2\.parquet.*cannot be read/);
+  assert.deepEqual(await copiesOf(log), []);
+  objects.set(key, intact);
+  await log.run();
+  assert.deepEqual(await log.messages(), ['a', 'b']);
+});
+
+test('a run that only erases cleans its file again after each erasure that overtakes it', async () => {
+  const log = await tableWith(['a', 'first', 'second', 'third']);
+  await erase(log, [1]);
+  await log.save();
+  const later = [
+    [1, 2],
+    [1, 2, 3],
+  ];
+  async function put(key, bytes) {
+    if (key.endsWith('.parquet') && later.length > 0) {
+      await erase(log, later.shift());
+      await log.saveAndRun();
+    }
+    await log.place.put(key, bytes);
+  }
+  await log.run({ onlyErases: true, place: Object.create(log.place, { put: { value: put } }) });
+  assert.deepEqual([later, await log.messages()], [[], ['a']]);
+});
+
+test('a survey finds the lines of files that an export merges meanwhile', async () => {
+  const log = await tableWith(['a'], ['hunter2']);
+  log.clock.ms += DAY_MS;
+  await log.save();
+  async function get(key, range) {
+    if (key.endsWith('.parquet')) await log.run();
+    return await log.place.get(key, range);
+  }
+  const { lines } = await search({ ...log, place: Object.create(log.place, { get: { value: get } }) });
+  assert.equal(log.keys().length, 1);
+  assert.partialDeepStrictEqual(lines, [{ offsets: [1] }]);
+});
+
+test('a survey takes no offsets from the files of another log in the same table', async () => {
+  const log = await tableWith(['innocent']);
+  const other = await tableWith(['hunter2']);
+  const [key] = other.keys();
+  log.memory.objects.set(key, other.memory.objects.get(key));
+  assert.deepEqual((await search(log)).lines, []);
+});
+
+test('a survey reads the audit log only if it is named', async () => {
+  const log = await exportedLog();
+  await log.command(create('__audit', 'audit', 1, { 'managed.by': 'logger' }));
+  log.append('hunter2', 1);
+  await log.saveAndRun({ topics: ['__audit'] });
+  assert.deepEqual((await search(log)).lines, []);
+  assert.equal((await search(log, { topics: ['__audit'] })).lines.length, 1);
+});
+
+test('a survey finds a line whose time is on the day after it was stored', async () => {
+  const log = await exportedLog();
+  const timeMs = log.clock.ms + 0.75 * DAY_MS;
+  log.append(JSON.stringify({ time: timeMs, msg: 'hunter2' }));
+  await log.saveAndRun();
+  assert.partialDeepStrictEqual((await search(log, { sinceMs: timeMs })).lines, [{ offsets: [0] }]);
+});
+
+test('a survey that finds more lines than one erasure can take returns none', async (t) => {
+  const log = await tableWith(['hunter2'], ['hunter2', 'hunter2']);
+  t.mock.property(LINE_ERASURE_LIMITS, 'lines', 2);
+  const { lines, survey } = await search(log);
+  assert.deepEqual(lines, []);
+  assert.match(survey.obstacle, /^more than 2 lines match/);
+});
+
+test('a file that a restore has undone does not count as a copy of the lines that now have its offsets', async () => {
+  const original = await tableWith(['a']);
+  const restoreFrom = original.backups().sort().at(-1);
+  original.append('undone');
+  await original.saveAndRun();
+  const log = await exportedLog({ restoreFrom, url: URL, nowMs: original.clock.ms + 1 }, original.memory);
+  log.append('hunter2');
+  await log.save();
+  const foldersAt = (offset: number) => foldersOfLines(targetOf(log), new Map([['default-0', [offset]]]));
+  assert.deepEqual([await foldersAt(0), await foldersAt(1)], [['default'], []]);
 });

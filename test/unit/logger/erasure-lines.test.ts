@@ -1,6 +1,9 @@
 import assert from 'node:assert/strict';
+import { mkdirSync, mkdtempDisposableSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { test } from 'node:test';
-import { recordsOf } from '../../../src/batch/index.ts';
+import { encodeBatch, recordsOf } from '../../../src/batch/index.ts';
+import { ErasureStart } from '../../../src/cleaner/erasure.ts';
 import { Packer } from '../../../src/cleaner/packer.ts';
 import { DEFAULT_SIZES, partitionsOf } from '../../../src/cleaner/parts.ts';
 import {
@@ -43,8 +46,17 @@ async function linesLog(more = {}) {
     },
     async values(): Promise<string[]> {
       const partition = log.partition(DEFAULT_PLACE);
-      const batches = await partition.read(partition.first, { maxBytes: 1e6, below: log.end });
-      return Array.from(recordsOf(batches, partition.first), ({ value }) => String(value));
+      const values: string[] = [];
+      // A read ends with its pack.
+      for (
+        let from = partition.first;
+        from < log.tables.commitOf(0);
+        from = partition.first + values.length
+      ) {
+        const batches = await partition.read(from, { maxBytes: 1e6, below: log.end });
+        values.push(...Array.from(recordsOf(batches, from), ({ value }) => String(value)));
+      }
+      return values;
     },
   };
 }
@@ -117,6 +129,153 @@ test('a leader that returns begins anew, because another may have copied the tex
   replicated.role.epoch = 3;
   await finish();
   assert.equal(await hasSecret(), false);
+});
+
+test('a leader that is deposed while it overwrites lines does not report them as overwritten', async (t) => {
+  const { eraser, cleaner, appends, replicated, erasure } = await linesLog();
+  await eraser.beginLines(of([1, 4]));
+  const { pack } = appends;
+  t.mock.method(appends, 'pack', (...given) => {
+    replicated.role.epoch = 3;
+    return pack(...given);
+  });
+  await cleaner.erase();
+  assert.equal(erasure().below, undefined);
+});
+
+test('a deposed leader neither plans nor records an erasure', async () => {
+  const { eraser, log } = await linesLog({ confirmLeadership: () => Promise.reject(new Error('deposed')) });
+  const { end } = log;
+  for (const call of ['planLines', 'beginLines']) await assert.rejects(eraser[call](of([1])), /deposed/);
+  assert.equal(log.end, end);
+});
+
+test('a request includes the lines of one that is not committed yet', async (t) => {
+  const { eraser, log, finish, hasSecret } = await linesLog();
+  t.mock.method(log, 'noteCommit', () => {}, { times: 1 });
+  await eraser.beginLines(of([1]));
+  await eraser.beginLines(of([4]));
+  await finish();
+  assert.equal(await hasSecret(), false);
+});
+
+test('a request includes the lines of one that arrives while it surveys the bucket', async () => {
+  const parts = await linesLog();
+  const bucket = { survey: () => parts.eraser.beginLines(of([1])) };
+  await eraserFor({ ...parts, bucket }).beginLines({ ...of([4]), lost: ['log-1'] });
+  await parts.finish();
+  assert.equal(await parts.hasSecret(), false);
+});
+
+test('a request without lost folders is recorded while the bucket is unavailable', async () => {
+  const parts = await linesLog();
+  const bucket = { survey: () => Promise.reject(new Error('the bucket is unavailable')) };
+  await eraserFor({ ...parts, bucket }).beginLines(of([1]));
+  assert.deepEqual(linesOf(parts.erasure().topics, 'default-0'), [1]);
+});
+
+test('the default topic is found by the id that clients see, and a list without offsets is ignored', async () => {
+  const { eraser, erasure } = await linesLog({ defaultId: 'a1b2' });
+  const lines = [{ topic: 'default', topicId: 'a1b2', partition: 0, offsets: [1] }, ...of([], 'pods').lines];
+  await eraser.beginLines({ lines });
+  assert.deepEqual(
+    erasure().topics.map((topic) => topic.lines),
+    [{ 'default-0': encodeOffsets([1]) }],
+  );
+});
+
+test('an erasure that has left a copy is repeated even after a later erasure, and a complete one is not', async () => {
+  const { eraser, finish, erasure, appends } = await linesLog();
+  async function isRepeatAfter(offset: number, remaining: string[]): Promise<boolean> {
+    await eraser.beginLines(of([offset]));
+    await finish();
+    const { topics: _, ...progress } = erasure();
+    await appends.command(noteErasure('progress', { ...progress, remaining }));
+    await eraser.begin(`deleted-${offset}`, { deleted: true });
+    await finish();
+    return (await eraser.planLines({ lines: [] })).isRepeat;
+  }
+  assert.equal(await isRepeatAfter(1, []), true);
+  assert.equal(await isRepeatAfter(4, ['a copy']), false);
+});
+
+test('a member that has finished one erasure does not report the next one as done', async () => {
+  using dataDir = mkdtempDisposableSync(`${tmpdir()}/dlog-erasure-`);
+  mkdirSync(`${dataDir.path}/log`);
+  const handlers = new Map();
+  const serve = (call, handler) => handlers.set(call, handler);
+  const { eraser, finish, erasure } = await linesLog({ dataDir: dataDir.path, serve });
+  const hasErased = () => handlers.get('has-erased-lines')({ id: erasure().id });
+  await eraser.beginLines(of([1]));
+  await finish();
+  await eraser.cleanVolume();
+  assert.equal(await hasErased(), true);
+  await eraser.beginLines(of([4]));
+  assert.equal(await hasErased(), false);
+});
+
+/** Returns a function that runs one round of the erasure's first step, with one batch in each pack. */
+function roundsOf(parts) {
+  const all = { ...parts, sizes: { ...DEFAULT_SIZES, packBytes: 1 } };
+  const start = new ErasureStart(all, new Packer(all));
+  return (pace = {}) => start.run({ mayWrite: () => true, share() {}, async rest() {}, ...pace });
+}
+
+test('an erasure that must pause is not done, and a new request during the pause begins at the first line', async () => {
+  const parts = await linesLog();
+  const round = roundsOf(parts);
+  await parts.eraser.beginLines(of([4]));
+  let packsLeft = 1;
+  await round({ mayWrite: () => packsLeft-- > 0 });
+  assert.equal(parts.erasure().below, undefined);
+  await parts.eraser.beginLines(of([1]));
+  await round();
+  assert.deepEqual(await parts.values(), ['old', '[erased]', 'two', 'three', '[erased]']);
+});
+
+test('the batches between erased lines are packed too, because packs must follow each other', async () => {
+  const parts = await linesLog();
+  await parts.eraser.beginLines(of([4]));
+  await roundsOf(parts)();
+  assert.deepEqual(await parts.values(), ['old', 'hunter2', 'two', 'three', '[erased]']);
+});
+
+test('existing packs are overwritten, including the first one if its line has expired', async () => {
+  const parts = await linesLog();
+  const all = { ...parts, sizes: DEFAULT_SIZES };
+  await new Packer(all).pack(partitionsOf(all)[0], { from: 0, until: 3 });
+  await new Packer(all).pack(partitionsOf(all)[0], { from: 3, until: 5 });
+  await parts.deleteBelow(2);
+  await parts.eraser.beginLines(of([4]));
+  await parts.finish();
+  assert.equal(await parts.hasSecret(), false);
+});
+
+test('an erasure ends in a topic that is deleted meanwhile, although a new topic takes its number', async () => {
+  const parts = await linesLog();
+  async function createWithLines(name: string): Promise<void> {
+    await parts.appends.command(create(name, name, 1, { 'otlp.format': 'line' }));
+    const options = { timestampMs: parts.clock.nowMs, producer: null, topic: 1 };
+    for (const value of ['one', 'two'])
+      await parts.add(encodeBatch([{ value: Buffer.from(value) }], options));
+  }
+  await createWithLines('first');
+  await parts.eraser.beginLines(of([0, 1], 'first'));
+  let packs = 0;
+  async function rest(): Promise<void> {
+    packs += 1;
+    await parts.appends.command({ delete: 'first' });
+    await createWithLines('second');
+  }
+  await roundsOf(parts)({ rest });
+  assert.deepEqual([packs, parts.erasure().hasOverwrittenLines], [1, true]);
+});
+
+test('an erasure does not take the space that is needed to free segments', async (t) => {
+  const { eraser, cleaner, log } = await linesLog();
+  await eraser.beginLines(of([1]));
+  t.mock.getter(log, 'roomToCompactBytes', () => 1);
+  await assert.rejects(cleaner.erase(), { code: 'disk-full' });
 });
 
 test('other topics, and offsets that do not exist, are refused before anything changes', async () => {
