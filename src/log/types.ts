@@ -124,6 +124,8 @@ export interface TablesAt extends TopicSet {
    * Stored data: it is also unknown for records from below `FORMAT.pods`, or from before a snapshot of 0.5.0.
    */
   lastLogMsOf(number: number): number;
+  /** No record of the partition outside this span of topic offsets has a producer's timestamp. Null if no record has one. */
+  createTimeSpanOf(number: number): OffsetSpan | null;
   /** Whether a batch may have this partition number. */
   isOpen(number: number): boolean;
 }

@@ -1,6 +1,6 @@
 // One partition of a topic, as clients see it. All offsets here count its records alone.
 
-import { countRecords, endOffsetOf, plainBatches, storedRecordsOf, wholeBatches } from '../batch/index.ts';
+import { countRecords, endOffsetOf, plainBatches, wholeBatches } from '../batch/index.ts';
 import type { AppendResult } from '../contract/index.ts';
 import { LoggerError } from '../errors.ts';
 import {
@@ -24,7 +24,7 @@ import type { Appends } from './appends.ts';
 import { caughtUp, reachedOrRuledOut } from './certainty.ts';
 import { refuseIfAudit } from './ownership.ts';
 import type { ReplicatedLog } from './replicated-log.ts';
-import { TimeSearch } from './time-search.ts';
+import { TimeLookup } from './time-lookup.ts';
 import type {
   AddressedBatch,
   OfferedBatch,
@@ -55,7 +55,10 @@ export class PartitionAccess implements PartitionLog {
   readonly #place: Partition;
   readonly #stored: StoredPartition;
   readonly index: number;
-  readonly #timeSearch: TimeSearch = new TimeSearch(this);
+  readonly #timeLookup: TimeLookup = new TimeLookup(this, {
+    createTimeSpan: () => this.#parts.log.tables.committed.createTimeSpanOf(this.#number),
+    caughtUp: () => caughtUp(this.#parts),
+  });
 
   constructor(
     parts: TopicParts,
@@ -271,29 +274,15 @@ export class PartitionAccess implements PartitionLog {
   }
 
   async firstAtOrAfter(timestampMs: number): Promise<TimedOffset | null> {
-    if (!this.settings.hasHadCreateTime)
-      return await this.#recordFrom(await this.offsetAt(timestampMs), timestampMs);
-    await caughtUp(this.#parts);
-    const found = await this.#timeSearch.firstAtOrAfter(timestampMs);
+    const found = await this.#timeLookup.firstAtOrAfter(timestampMs);
     this.#requireExisting();
     return found;
   }
 
   async latestByTime(): Promise<TimedOffset | null> {
-    await caughtUp(this.#parts);
-    const { first, commit } = this.offsets;
-    let found: TimedOffset | null = null;
-    if (this.settings.hasHadCreateTime) found = await this.#timeSearch.latest();
-    else if (commit > first) found = await this.#recordFrom(commit - 1, 0);
+    const found = await this.#timeLookup.latest();
     this.#requireExisting();
     return found;
-  }
-
-  /** The record at `offset` or else the next one, unless there is none or it is older than `sinceMs`. */
-  async #recordFrom(offset: TopicOffset, sinceMs: number): Promise<TimedOffset | null> {
-    const [record] = storedRecordsOf(await plainBatches(await this.readBatches(offset, 1), 1), offset);
-    if (record === undefined || record.timestampMs < sinceMs) return null;
-    return { offset: record.offset, timestampMs: record.timestampMs, epoch: record.epoch };
   }
 
   async endAt(logOffset: LogOffset): Promise<TopicOffset> {

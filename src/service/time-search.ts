@@ -1,5 +1,5 @@
-// Finds records by their producers' times, which may rise and fall at will. Nothing on the disk orders them, so the partition is read once,
-// when it is first searched, and the highest time of each block of it is kept in memory. A search then reads one block.
+// Finds records by their producers' times, which may rise and fall at will. Nothing on the disk orders them, so the source is read once,
+// as far as a search needs it, and the highest time of each block of it is kept in memory. A search then reads one block.
 
 import { NO_TIME, storedRecordsOf } from '../batch/index.ts';
 import { LoggerError } from '../errors.ts';
@@ -37,6 +37,7 @@ export class TimeSearch {
   readonly #searches = queueOf('timeSearch');
   #blocks: Block[] = [];
   #blockBytes: number;
+  #lastReadBytes = 0;
 
   constructor(source: Source, bounds = BOUNDS) {
     this.#source = source;
@@ -44,7 +45,7 @@ export class TimeSearch {
     this.#blockBytes = bounds.readBytes;
   }
 
-  /** Implements `PartitionLog.firstAtOrAfter`, up to the commit that this logger knows. */
+  /** The first record of the source that has this time or a later one. */
   async firstAtOrAfter(timestampMs: number): Promise<TimedOffset | null> {
     return await this.#searches.run(async () => {
       const extend = this.#extension();
@@ -57,7 +58,7 @@ export class TimeSearch {
     });
   }
 
-  /** Implements `PartitionLog.latestByTime`, likewise. */
+  /** The first record of the source that has its highest time. */
   async latest(): Promise<TimedOffset | null> {
     return await this.#searches.run(async () => {
       const extend = this.#extension();
@@ -90,6 +91,8 @@ export class TimeSearch {
   #extension(): () => Promise<boolean> {
     const { first, commit } = this.#source.offsets;
     this.#blocks = this.#blocks.filter(({ to }) => to > first);
+    // After a reset of the log, the source may begin earlier than before.
+    if ((this.#blocks[0]?.from ?? first) > first) this.#blocks = [];
     let readBytes = 0;
     return async () => {
       const from = this.#blocks.at(-1)?.to ?? first;
@@ -130,16 +133,20 @@ export class TimeSearch {
     below: TopicOffset,
     visit: Visitor,
   ): Promise<{ next: TopicOffset; bytes: number }> {
+    // For a batch that exceeds the limit, the log reads up to the limit in vain, and then reads the batch. Large batches come in series.
+    const maxBytes = this.#lastReadBytes > this.#bounds.readBytes ? 1 : this.#bounds.readBytes;
     let read: ReadResult;
     try {
-      read = await this.#source.read(from, { maxRecords: below - from, maxBytes: this.#bounds.readBytes });
+      read = await this.#source.read(from, { maxRecords: below - from, maxBytes });
     } catch (error) {
       if (!(error instanceof LoggerError) || error.code !== 'offset-gone') throw error;
       return { next: this.#source.offsets.first, bytes: 0 };
     }
     if (read.next <= from) throw new LoggerError('not-ready', `offset ${from} cannot be read yet`);
     await inTurns(visiting(read, from, visit));
-    return { next: read.next, bytes: read.batches.reduce((sum, { length }) => sum + length, 0) };
+    const bytes = read.batches.reduce((sum, { length }) => sum + length, 0);
+    this.#lastReadBytes = bytes;
+    return { next: read.next, bytes };
   }
 }
 

@@ -45,8 +45,6 @@ export interface TopicSettings {
   readonly timestampType: TimestampType;
   /** What `timestampType` is while it is not set: the command that creates a topic decides it. */
   readonly defaultTimestampType: TimestampType;
-  /** Whether `timestampType` is or ever was CreateTime. If not, the times of the records never fall. */
-  readonly hasHadCreateTime: boolean;
   /** How far a producer's timestamp may lie before and after the time of the log. Null if any timestamp is accepted. */
   readonly timestampLimits: { readonly beforeMs: number; readonly afterMs: number } | null;
   /** Of a batch as it is stored. Null if only the limits of the logger apply. */
@@ -264,11 +262,7 @@ function checked(name: string, text: string | null, bounds?: SettingBounds): str
 }
 
 /** The settings that follow from checked values. */
-export function settingsOf(
-  given: GivenSettings,
-  defaultTimestampType: TimestampType,
-  hasHadCreateTime = false,
-): TopicSettings {
+export function settingsOf(given: GivenSettings, defaultTimestampType: TimestampType): TopicSettings {
   const numberOf = (name: string): number | null =>
     given[name] === undefined ? null : Math.max(-1, Number(given[name]));
   const policies = (given['cleanup.policy'] ?? 'delete').split(',');
@@ -297,7 +291,6 @@ export function settingsOf(
     minDirtyRatio: numberOf('min.cleanable.dirty.ratio') ?? 0.5,
     timestampType,
     defaultTimestampType,
-    hasHadCreateTime: hasHadCreateTime || timestampType === 'CreateTime',
     timestampLimits:
       timestampType === 'CreateTime' && Math.min(beforeMs, afterMs) < Number(LONG_MAX)
         ? { beforeMs, afterMs }

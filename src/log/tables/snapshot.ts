@@ -122,8 +122,9 @@ export function* decodingOf(guarded: Buffer): Steps<Snapshot | null> {
     if (entries.length % PRODUCERS_PER_STEP === 0) yield;
   }
   if (version === 1 && at < bytes.length) return null;
-  const topics = version === 1 ? new TopicTable() : yield* decodeTopics(bytes.subarray(at), version);
-  return topics && { offset: readLong(bytes, 4), table: new ProducerTable(entries), topics };
+  const offset = readLong(bytes, 4);
+  const topics = version === 1 ? new TopicTable() : yield* decodeTopics(bytes.subarray(at), version, offset);
+  return topics && { offset, table: new ProducerTable(entries), topics };
 }
 
 function readEntry(bytes: Buffer, at: number, length: number, version: number): ProducerEntry {

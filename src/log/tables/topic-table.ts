@@ -22,7 +22,12 @@ import {
 } from '../../lib/shapes.ts';
 import { atOnce, eachInSteps, mapLazily, type Steps } from '../../lib/turns.ts';
 import { UnknownFormatError } from '../failures.ts';
-import { BUCKET_SHAPES, type BucketState, type PlacedBucketState } from '../format/bucket-state.ts';
+import {
+  BUCKET_SHAPES,
+  type BucketState,
+  type OffsetSpan,
+  type PlacedBucketState,
+} from '../format/bucket-state.ts';
 import {
   type Command,
   DEFAULT_TOPIC,
@@ -68,6 +73,8 @@ export interface Change {
   readonly end: number;
   readonly timestampMs: number;
   readonly commands: readonly Command[];
+  /** Whether its records have their producer's timestamps. */
+  readonly hasCreateTime?: boolean;
 }
 
 const NUMBERS = listOf(whole, TOPIC_PARTITIONS_MAX);
@@ -115,6 +122,8 @@ export class TopicTable implements TablesAt {
   #ends = new Float64Array(INTERNAL_TOPIC);
   /** The log time of each partition's last batch, by number. */
   #lastMs = new Map<number, number>();
+  /** See `createTimeSpanOf`. A snapshot has only a flag for each topic, so these spans can differ between replicas. */
+  #createTimeSpans = new Map<number, OffsetSpan>();
   /** Deleted partitions whose batches may still be in the log: number and log offset of the deletion. */
   readonly #deleted = new Map<number, number>();
   #deletedTopics: readonly DeletedTopic[] = [];
@@ -180,6 +189,7 @@ export class TopicTable implements TablesAt {
     for (const [number, offset] of this.#deleted) copy.#deleted.set(number, offset);
     copy.#deletedTopics = this.#deletedTopics;
     copy.#lastMs = new Map(this.#lastMs);
+    copy.#createTimeSpans = new Map(this.#createTimeSpans);
     copy.#others = this.#others;
     copy.#firstOffset = this.#firstOffset;
     copy.#announced = this.#announced;
@@ -274,6 +284,10 @@ export class TopicTable implements TablesAt {
     return this.#lastMs.get(number) ?? (number !== DEFAULT_TOPIC && !this.#ends[number] ? 0 : Infinity);
   }
 
+  createTimeSpanOf(number: number): OffsetSpan | null {
+    return this.#createTimeSpans.get(number) ?? null;
+  }
+
   /** `endOf` of every partition, by number. Null for a plain table. */
   ends(logOffset: number): Float64Array | null {
     if (this.isPlain) return null;
@@ -290,7 +304,11 @@ export class TopicTable implements TablesAt {
     return free.length < count ? null : free;
   }
 
-  apply({ topic, base, end, timestampMs, commands }: Change): void {
+  apply({ topic, base, end, timestampMs, commands, hasCreateTime }: Change): void {
+    if (hasCreateTime) {
+      const from = this.endOf(topic, base);
+      this.#noteCreateTimes(topic, { from, to: from + end - base });
+    }
     if (topic === DEFAULT_TOPIC) return;
     this.#others += end - base;
     for (const command of commands) {
@@ -303,6 +321,11 @@ export class TopicTable implements TablesAt {
     this.#ends[topic] = (this.#ends[topic] as number) + end - base;
     // Stored data: the snapshots of lower levels lack this time, and every replica must compute the same bytes.
     if (this.#announced >= FORMAT.pods) this.#lastMs.set(topic, timestampMs);
+  }
+
+  #noteCreateTimes(number: number, { from, to }: OffsetSpan): void {
+    if (to <= from || !this.isOpen(number)) return;
+    this.#createTimeSpans.set(number, { from: this.createTimeSpanOf(number)?.from ?? from, to });
   }
 
   /** Does nothing if another command took the new name first. If a topic has the old name, the offsets are its own. */
@@ -401,6 +424,7 @@ export class TopicTable implements TablesAt {
   #close(number: number, offset: LogOffset): void {
     this.#ends[number] = 0;
     this.#lastMs.delete(number);
+    this.#createTimeSpans.delete(number);
     this.#packs.forget(number);
     this.#deleted.set(number, offset);
   }
@@ -421,9 +445,12 @@ export class TopicTable implements TablesAt {
     const ends = this.#ends.slice();
     const lastMs = new Map(this.#lastMs);
     const endOf = (number: number) => ({ end: ends[number] as number, lastMs: lastMs.get(number) });
-    const topics = mapLazily(this.list(), (topic) => savedTopic(topic, endOf));
+    const timed = new Set(this.#createTimeSpans.keys());
+    const topics = mapLazily(this.list(), (topic) => savedTopic(topic, endOf, timed));
     const defaultTopic =
-      this.#defaultSettings === NO_SETTINGS ? undefined : savedSettings(this.#defaultSettings);
+      this.#defaultSettings === NO_SETTINGS
+        ? undefined
+        : savedSettings(this.#defaultSettings, timed.has(DEFAULT_TOPIC));
     const renamed = this.#renamed ?? undefined;
     return {
       others: this.#others,
@@ -441,13 +468,13 @@ export class TopicTable implements TablesAt {
     };
   }
 
-  /** The table of a snapshot, whose CRC is correct. */
-  static fromJSON(json: string, format: number = FORMAT.topics): TopicTable {
-    return atOnce(TopicTable.restoring(json, format));
+  /** The table of a snapshot, whose CRC is correct. `offset` is the log offset of the snapshot. */
+  static fromJSON(json: string, format: number = FORMAT.topics, offset: LogOffset = 0): TopicTable {
+    return atOnce(TopicTable.restoring(json, format, offset));
   }
 
   /** As `fromJSON`, in steps. */
-  static *restoring(json: string, format: number): Steps<TopicTable> {
+  static *restoring(json: string, format: number, offset: LogOffset): Steps<TopicTable> {
     const {
       others,
       firstOffset = 0,
@@ -469,12 +496,15 @@ export class TopicTable implements TablesAt {
     table.#others = others;
     table.#firstOffset = firstOffset;
     if (defaultTopic) table.#defaultSettings = restoredSettings(defaultTopic);
+    if (defaultTopic?.hasHadCreateTime)
+      table.#noteCreateTimes(DEFAULT_TOPIC, { from: 0, to: table.endOf(DEFAULT_TOPIC, offset) });
     yield* eachInSteps(topics as SavedTopic[], (saved) => {
       const partitions = [saved, ...(saved.more ?? [])];
       table.#put(topicOf(saved.name, saved.id, partitions, restoredSettings(saved)));
       for (const { number, end, lastMs } of partitions) {
         table.#ends[number] = end;
         if (lastMs !== undefined) table.#lastMs.set(number, lastMs);
+        if (saved.hasHadCreateTime) table.#noteCreateTimes(number, { from: 0, to: end });
       }
     });
     for (const [key, value] of deleted) {

@@ -38,7 +38,6 @@ export const configured = (former: TopicSettings, changes: SettingPairs, replace
   sharedSettings(
     withChanges(replace ? {} : former.given, Object.fromEntries(changes)),
     former.defaultTimestampType,
-    former.hasHadCreateTime,
   );
 
 // In a snapshot. A field of level 4 is left out while it has its default, so a log below that level keeps its bytes.
@@ -46,21 +45,21 @@ export const configured = (former: TopicSettings, changes: SettingPairs, replace
 export interface SavedSettings {
   readonly settings?: GivenSettings | undefined;
   readonly createTime?: true | undefined;
+  /**
+   * Without it, no record of the topic has a producer's timestamp.
+   * Stored data: releases up to 0.12.0 set it for every topic that has had the setting CreateTime, whatever its records.
+   */
   readonly hasHadCreateTime?: true | undefined;
 }
 
-export const savedSettings = (settings: TopicSettings): SavedSettings => ({
+export const savedSettings = (settings: TopicSettings, hasHadCreateTime: boolean): SavedSettings => ({
   settings: Object.keys(settings.given).length > 0 ? settings.given : undefined,
   createTime: settings.defaultTimestampType === 'CreateTime' || undefined,
-  hasHadCreateTime: settings.hasHadCreateTime || undefined,
+  hasHadCreateTime: hasHadCreateTime || undefined,
 });
 
-export const restoredSettings = ({
-  settings = {},
-  createTime,
-  hasHadCreateTime,
-}: SavedSettings): TopicSettings =>
-  sharedSettings(settings, createTime ? 'CreateTime' : 'LogAppendTime', hasHadCreateTime);
+export const restoredSettings = ({ settings = {}, createTime }: SavedSettings): TopicSettings =>
+  sharedSettings(settings, createTime ? 'CreateTime' : 'LogAppendTime');
 
 interface SavedEnd {
   readonly end: number;
@@ -76,9 +75,15 @@ export interface SavedTopic extends SavedPartition, SavedSettings {
   readonly more?: readonly SavedPartition[] | undefined;
 }
 
-export function savedTopic(topic: Topic, endOf: (number: number) => SavedEnd): SavedTopic {
+/** `timed` has the numbers of the partitions that may have producers' timestamps. */
+export function savedTopic(
+  topic: Topic,
+  endOf: (number: number) => SavedEnd,
+  timed: ReadonlySet<number>,
+): SavedTopic {
   const { name, number, id, createdAt, partitions, settings } = topic;
   const more = partitions.slice(1).map(({ number, createdAt }) => ({ number, createdAt, ...endOf(number) }));
-  const saved = { name, number, id, createdAt, ...endOf(number), ...savedSettings(settings) };
+  const isTimed = partitions.some((partition) => timed.has(partition.number));
+  const saved = { name, number, id, createdAt, ...endOf(number), ...savedSettings(settings, isTimed) };
   return more.length === 0 ? saved : { ...saved, more };
 }

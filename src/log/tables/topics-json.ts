@@ -79,17 +79,17 @@ function* inPieces(texts: Iterable<string>): Steps<Buffer[]> {
   return [...pieces, Buffer.from(text)];
 }
 
-/** Null if the JSON is invalid. */
-export function* decodeTopics(bytes: Buffer, version: number): Steps<TopicTable | null> {
+/** Null if the JSON is invalid. `offset` is the log offset of the snapshot. */
+export function* decodeTopics(bytes: Buffer, version: number, offset: number): Steps<TopicTable | null> {
   const json = version < FORMAT.namespaces ? bytes : unzipped(bytes);
   if (json === null) return null;
   try {
-    if (json.length <= PIECE_BYTES) return TopicTable.fromJSON(json.toString(), version);
+    if (json.length <= PIECE_BYTES) return TopicTable.fromJSON(json.toString(), version, offset);
     const end = json.length - END.length;
     let at = json.indexOf(GROUPS_BEGIN) + GROUPS_BEGIN.length;
     if (json.toString('utf8', end) !== END) return null;
     yield;
-    const topics = yield* TopicTable.restoring(json.toString('utf8', 0, at) + END, version);
+    const topics = yield* TopicTable.restoring(json.toString('utf8', 0, at) + END, version, offset);
     while (at < end) {
       const last = json.indexOf(LAST_FIELD_OF_GROUP, at + PIECE_BYTES);
       const to = last < 0 ? end : json.indexOf('}', last) + 1;

@@ -1,5 +1,5 @@
 // The table of topics (topic-table.ts) twice: as of the end of the log, and as of its commit offset.
-import type { BatchHeader } from '../../batch/index.ts';
+import { type BatchHeader, hasCreateTime } from '../../batch/index.ts';
 import { DEFAULT_TOPIC, INTERNAL_TOPIC } from '../format/commands.ts';
 import type { LogOffset, LogTables, PartitionPlace, TopicOffset } from '../types.ts';
 import { type Change, commandsIn, DEFAULT_PLACE, TopicTable } from './topic-table.ts';
@@ -96,9 +96,17 @@ export class Topics implements LogTables {
   append({ topic, baseOffset, count, maxTimestampMs }: BatchHeader, bytes: Buffer): TopicOffset {
     const offset = this.#atEnd.endOf(topic, baseOffset);
     this.#end = baseOffset + count;
-    if (topic === DEFAULT_TOPIC) return offset;
+    const isTimed = hasCreateTime(bytes);
+    if (topic === DEFAULT_TOPIC && !isTimed) return offset;
     const commands = topic === INTERNAL_TOPIC ? commandsIn(bytes) : [];
-    const change = { topic, base: baseOffset, end: this.#end, timestampMs: maxTimestampMs, commands };
+    const change = {
+      topic,
+      base: baseOffset,
+      end: this.#end,
+      timestampMs: maxTimestampMs,
+      commands,
+      hasCreateTime: isTimed,
+    };
     this.#atEnd.apply(change);
     this.#pending.push(change);
     return offset;
@@ -114,6 +122,8 @@ export class Topics implements LogTables {
     const changed = new Set<number>();
     for (const change of due) {
       this.#committed.apply(change);
+      // The commit of the default topic follows from that of the log.
+      if (change.topic === DEFAULT_TOPIC) continue;
       changed.add(change.topic);
       if (change.topic !== INTERNAL_TOPIC) this.#otherRecords += change.end - change.base;
     }

@@ -99,3 +99,19 @@ test('a search of a long partition is refused for now, and the next one goes on 
   await assert.rejects(search.latest(), { code: 'not-ready' });
   assert.equal((await search.latest())?.offset, 5);
 });
+
+test('after a batch that exceeds the read limit, a search asks for single batches', async () => {
+  const { log } = await newTopic();
+  for (const count of [50, 50, 50, 1, 1, 1]) await appendTo(log, timed(...Array(count).fill(5)), null);
+  const asked: number[] = [];
+  const read = (offset: number, limits: { maxRecords: number; maxBytes: number }) => {
+    asked.push(limits.maxBytes);
+    return log.read(offset, limits);
+  };
+  const search = new TimeSearch(
+    { offsets: log.offsets, read },
+    { readBytes: 200, blocks: 100, searchBytes: 1e9 },
+  );
+  assert.equal(await search.firstAtOrAfter(6), null);
+  assert.deepEqual(asked, [200, 1, 1, 1, 200]);
+});
