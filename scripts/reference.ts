@@ -118,6 +118,9 @@ The loggers, the chart's example producer and the alert sender serve these Prome
 
 ${metricsTable(loggerRegistry())}
 
+The four \`distributed_logger_log_*_offset\` metrics are [log positions](glossary.md#the-log), which count the log's internal commands too. Every log has a command that sets its format level.
+In a log with only the default topic, a position after that command is therefore 1 higher than the topic's offset. The field \`offsets\` of \`GET /api/v1/status\` has the offsets.
+
 ## producer
 
 ${metricsTable(producerRegistry())}
