@@ -49,7 +49,7 @@ export class Container {
     this.#latest = { seconds: saved?.seconds ?? 0, nanos: 0 };
   }
 
-  get files(): Pick<Rotations, 'unreadBytes' | 'deletedBytes' | 'releaseDeleted' | 'losses'> {
+  get files(): Pick<Rotations, 'unreadBytes' | 'deletedBytes' | 'releaseDeleted' | 'losses' | 'head'> {
     return this.#rotations;
   }
 

@@ -15,7 +15,9 @@ export interface OpenFile {
 /** A missing file or directory is no error. */
 export interface Files {
   list(directory: string): readonly string[];
-  stat(path: string): { readonly inode: number; readonly sizeBytes: number } | null;
+  stat(
+    path: string,
+  ): { readonly inode: number; readonly sizeBytes: number; readonly modifiedMs: number } | null;
   open(path: string): OpenFile | null;
   /** The paths of the earlier files of a log, oldest first and without `.gz`. */
   rotationsOf(path: string): readonly string[];

@@ -52,7 +52,7 @@ export class NodeFiles implements Files {
 
   stat(path: string): ReturnType<Files['stat']> {
     const stats = statSync(path, { throwIfNoEntry: false });
-    return stats ? { inode: stats.ino, sizeBytes: stats.size } : null;
+    return stats ? { inode: stats.ino, sizeBytes: stats.size, modifiedMs: stats.mtimeMs } : null;
   }
 
   open(path: string): OpenFile | null {

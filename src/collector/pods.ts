@@ -14,6 +14,7 @@ const QUESTION_KEPT_MS = 10_000;
 interface Known {
   readonly attributes: PodAttributes;
   readonly isDeleted: boolean;
+  readonly createdMs: number | undefined;
   readonly list: number;
   expiresMs: number;
 }
@@ -39,8 +40,18 @@ export class Pods {
 
   /** True from the start of the pod's deletion. */
   isDeleted(namespace: string, name: string): boolean {
-    const named = [...this.#known].filter(([directory]) => directory.startsWith(`${namespace}_${name}_`));
-    return named.length > 0 && named.every(([, { isDeleted }]) => isDeleted);
+    const named = this.#named(namespace, name);
+    return named.length > 0 && named.every(({ isDeleted }) => isDeleted);
+  }
+
+  /** The time of day at which the pod was created. */
+  createdMs(namespace: string, name: string): number | undefined {
+    return this.#named(namespace, name).at(-1)?.createdMs;
+  }
+
+  #named(namespace: string, name: string): Known[] {
+    const start = `${namespace}_${name}_`;
+    return [...this.#known].flatMap(([directory, pod]) => (directory.startsWith(start) ? pod : []));
   }
 
   /** For how long the API has said that it does not have the pod, or null if it has not. Repeated calls cause it to be asked. */
@@ -92,9 +103,11 @@ export class Pods {
 
   #keep(pod: V1Pod, isGone: boolean, expiresMs: number): void {
     const isDeleted = isGone || Boolean(pod.metadata?.deletionTimestamp);
+    const created = pod.metadata?.creationTimestamp;
     this.#known.set(directoryOf(pod), {
       attributes: attributesOf(pod),
       isDeleted,
+      createdMs: created ? new Date(created).getTime() : undefined,
       list: this.#list,
       expiresMs,
     });

@@ -232,10 +232,11 @@ const FAULTS: Faults = {
     "'unnamed'",
     consent,
   ],
-  'collector pods: every start skips deleted pods silently': [
+  'collector pods: every start skips deleted pods silently': [COLLECTOR, 'saved.size === 0', 'true', consent],
+  'collector pods: a start without positions skips deleted pods silently': [
     CONSENT,
-    'positions.size === 0',
-    'true',
+    "hasMissed ? 'missed' : OPTED_OUT",
+    'OPTED_OUT',
     consent,
   ],
   'collector pods: a notice is stored before its pod is known': [

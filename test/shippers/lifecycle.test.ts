@@ -1,7 +1,7 @@
 // When the collector's process is ready, and when it stops, beside a fake API server and a receiver in place of the loggers.
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { appendFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { appendFileSync, mkdirSync, readFileSync, utimesSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { dirname, join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
@@ -57,6 +57,7 @@ async function setUp(t, environment = {}) {
       const file = join(directory, 'pods', container, '0.log');
       mkdirSync(dirname(file), { recursive: true });
       appendFileSync(file, Buffer.concat(written(text, 'stdout', new Date().toISOString())));
+      return file;
     },
     arrives: (text: string) => eventually(`${text} arrives`, async () => state.texts.includes(text), WAIT_MS),
     says: (pattern: RegExp) =>
@@ -112,6 +113,22 @@ describe('the collector’s process', { concurrency: 2 }, () => {
     node.api.put('pods', DELETING);
     await assertPrompt(node.collector.stop('SIGTERM'));
     assert.deepEqual(node.texts, ['first', 'of job']);
+  });
+
+  test('without state, stores a notice for a Job that came and went since its pod was created', async (t) => {
+    const node = await setUp(t);
+    const minutesAgo = (minutes: number) => new Date(Date.now() - minutes * 60_000);
+    node.api.put('pods', podOf('default/collector-x', { creationTimestamp: minutesAgo(10).toISOString() }));
+    utimesSync(node.print('collected', 'shop_earlier_0a/app'), new Date(), minutesAgo(11));
+    utimesSync(node.print('unread', 'shop_job_0a/app'), new Date(), minutesAgo(9));
+    await node.start();
+    await eventually('the notice arrives', async () => node.texts.length > 1, WAIT_MS);
+    assert.match(
+      node.texts.join('\n'),
+      /^first\n.*Log lines were lost: the pod was deleted.* lost_bytes=\d+$/,
+    );
+    await node.says(/"pod":"job".*log lines were lost/);
+    assert.doesNotMatch(node.output, /"pod":"earlier"/);
   });
 
   test('stops at once outside a pod', async (t) => {

@@ -5,9 +5,14 @@ import { KUBELET_NAME } from '../../../src/collector/files.ts';
 import { GzipFile } from '../../../src/collector/gzip.ts';
 
 export class MemoryFiles {
-  /** By path: `{ inode, bytes, opened }`. */
+  /** By path: `{ inode, bytes, modifiedMs }`. */
   paths = new Map();
   #open = new Set();
+  #dateMs;
+
+  constructor(dateMs = () => 0) {
+    this.#dateMs = dateMs;
+  }
 
   get openCount() {
     return this.#open.size;
@@ -26,13 +31,14 @@ export class MemoryFiles {
     );
     let inode = 1;
     while (used.has(inode)) inode += 1;
-    this.paths.set(path, { inode, bytes });
+    this.paths.set(path, { inode, bytes, modifiedMs: this.#dateMs() });
     return this.paths.get(path);
   }
 
   append(path, bytes) {
     const node = this.paths.get(path) ?? this.create(path);
     node.bytes = Buffer.concat([node.bytes, Buffer.from(bytes)]);
+    node.modifiedMs = this.#dateMs();
   }
 
   rename(from, to) {
@@ -61,7 +67,7 @@ export class MemoryFiles {
 
   stat(path) {
     const node = this.paths.get(path);
-    return node ? { inode: node.inode, sizeBytes: node.bytes.length } : null;
+    return node ? { inode: node.inode, sizeBytes: node.bytes.length, modifiedMs: node.modifiedMs } : null;
   }
 
   open(path) {

@@ -40,7 +40,7 @@ export function attributeIn(resource, name) {
 }
 
 export class SimulatedNode {
-  files = new MemoryFiles();
+  files = new MemoryFiles(() => START_MS + this.nowMs);
   store = new MemoryStore();
   nowMs = 0;
   /** `{ topic, pod, stream, text, seconds, resource, atMs }` */

@@ -2,7 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Pods } from '../../../src/collector/pods.ts';
-import { attributeIn, pathOf, SimulatedNode, START_MS } from '../../simulation/collector/node.ts';
+import { MemoryStore } from '../../simulation/collector/disks.ts';
+import { attributeIn, isNotice, pathOf, SimulatedNode, START_MS } from '../../simulation/collector/node.ts';
 import { pod } from '../../support/kube-objects.ts';
 
 const OUT = { annotations: { 'distributed-logger/collect': 'false' } };
@@ -21,6 +22,7 @@ class Node extends SimulatedNode {
     const pods = {
       find: (directory) => current.pods.find(directory),
       absentMs: (directory, nowMs) => current.pods.absentMs(directory, nowMs),
+      createdMs: (namespace, name) => current.pods.createdMs(namespace, name),
     };
     super({ pods });
     this.current = current;
@@ -39,6 +41,17 @@ class Node extends SimulatedNode {
     this.current.pods = new Pods();
     if (!this.isApiDown) for (const object of this.present.values()) this.watch(object);
     return super.start();
+  }
+
+  /** Stops the collector, and creates the next pod with an empty state directory. The caller starts it. */
+  replacePod({ keepsLog = false } = {}) {
+    if (keepsLog) this.print(pathOf('collector-w', 'logs', 'collector'), ['stopping']);
+    this.stop();
+    this.store = new MemoryStore();
+    this.nowMs += 3000;
+    const creationTimestamp = new Date(START_MS + this.nowMs).toISOString();
+    this.present.set('collector-x', pod('logs/collector-x', [], { metadata: { creationTimestamp } }));
+    return this;
   }
 
   poll() {
@@ -163,12 +176,53 @@ test('a pod that was deleted before the first start is no loss, unless an outage
   outage.isApiDown = true;
   for (const node of [prompt, outage, restarted]) {
     node.print(pathOf('job'), ['unread']);
+    node.nowMs += 60_000;
     node.start().run(40_000).isApiDown = false;
     node.run(160_000);
   }
   assert.deepEqual(prompt.start().run(160_000).stored, []);
   for (const node of [outage, restarted]) assert.match(node.textsOf('job').join(), UNNAMED);
 });
+
+for (const keepsLog of [false, true]) {
+  const rollout = `in a rollout without state, ${keepsLog ? 'with' : 'without'} the former collector's log`;
+
+  test(`${rollout}, a Job that came and went gets one notice, and none of its lines are sent`, () => {
+    const node = running().replacePod({ keepsLog });
+    node.print(pathOf('job'), ['unread']);
+    // The node pulls the new image.
+    node.nowMs += 300_000;
+    node.start().run(500).files.removeAll(pathOf('job'));
+    assert.match(node.run(5000).textsOf('job').join(), UNNAMED);
+    assert.deepEqual([node.run(200_000).stored.length, node.collector.backlog], [1, 0]);
+  });
+
+  test(`${rollout}, a notice is not repeated by a restart or by the next rollout`, () => {
+    const node = running().replacePod({ keepsLog });
+    node.print(pathOf('job'), ['unread']);
+    node.start().run(60_000).start().run(200_000);
+    node.replacePod({ keepsLog }).start().run(200_000);
+    assert.equal(node.stored.length, 1);
+    assert.match(node.stored[0].text, UNNAMED);
+  });
+
+  test(`${rollout}, only a pod that has printed since gets a notice, without an amount`, () => {
+    const node = running();
+    for (const object of [node.create('done'), node.create('web'), node.create('secret', OUT)])
+      node.watch(object);
+    for (const name of ['done', 'web', 'secret']) node.print(pathOf(name), ['first']);
+    node.run(keepsLog ? 5000 : 40_000).present.clear();
+    node.replacePod({ keepsLog });
+    for (const name of ['web', 'secret']) node.print(pathOf(name), ['last']);
+    node.files.create(pathOf('silent'));
+    node.start().run(200_000);
+    assert.deepEqual(
+      node.stored.map(({ pod, text }) => `${pod} ${isNotice(text) ? 'notice' : text}`).sort(),
+      ['done first', 'secret notice', 'web first', 'web notice'],
+    );
+    assert.doesNotMatch(node.textsOf('web').join(), /lost_bytes/);
+  });
+}
 
 test('a file that is given up before its pod is known gets its notice once it is', () => {
   const known = {};
