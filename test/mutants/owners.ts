@@ -48,6 +48,17 @@ export const OWNER_MUTANTS = {
     ['first === null', "kind === 'line'"],
     'true',
   ),
+  ...without(
+    'search/hints/field-memory.ts',
+    'search/doubtful-answers',
+    '[nameOf(partition), partition.first, readableSinceMs]',
+    ['nameOf(partition)', 'partition.first', 'readableSinceMs'],
+  ),
+  ...without('search/hints/field-memory.ts', 'search/doubtful-answers', '[caller, seesPodStates,', [
+    'caller',
+    'seesPodStates',
+  ]),
+  ...without('search/hints/field-memory.ts', 'search/doubtful-answers', '[scope, field]', ['field']),
   ...withoutEach('search/thread/engine.ts', 'search/thread/scheduler', ['${output.kind}', '${query}']),
   ...without('search/thread/scheduler.ts', 'search/thread/scheduler', '[caller, question]', ['caller']),
   ...withoutEach('search/records/needle-search.ts', 'search/twins', ['${isStored}']),

@@ -14,6 +14,7 @@ import { foreignHintOf } from '../query/foreign.ts';
 import { wantedTermsOf } from '../query/syntax.ts';
 import type { WalkParts } from '../scan/walk.ts';
 import { Diagnosis, HINTS_MAX, TERMS_MAX } from './diagnosis.ts';
+import type { Surveys } from './field-memory.ts';
 import { Probes, type Steps } from './probes.ts';
 import { explainHidden, explainSource, NAMED_SOURCES } from './sources.ts';
 import { countNotCompared, explainRange } from './units.ts';
@@ -77,8 +78,9 @@ export function hintsCollector(
   parts: readonly WalkParts[],
   query: string,
   output: OutputOf<'hints'>,
+  surveys: Surveys,
 ): Collector {
-  const diagnosis = new Diagnosis(query, new Probes(parts, query, output.lacksTopics === true));
+  const diagnosis = new Diagnosis(query, new Probes(parts, query, output.lacksTopics === true, surveys));
   const steps = diagnose(diagnosis, output);
   return {
     async next(isOver) {

@@ -9,7 +9,11 @@ import { fieldsOfSource } from '../fields/source.ts';
 const NAMES_MAX = 5000;
 
 export class FieldNames {
-  readonly all = new Set<string>();
+  readonly all: Set<string>;
+
+  constructor(known: Iterable<string> = []) {
+    this.all = new Set(known);
+  }
 
   #add(name: string): void {
     if (this.all.size < NAMES_MAX && !this.all.has(name)) this.all.add(copyOf(name));

@@ -25,6 +25,7 @@ import { type QueryWithGroups, queryWithGroupsOf } from '../filter/named-groups.
 import type { Query } from '../filter/query.ts';
 import { hintsCollector } from '../hints/collector.ts';
 import { Doubts } from '../hints/doubts.ts';
+import { FieldMemory } from '../hints/field-memory.ts';
 import { Archiver } from '../indexer/archiver.ts';
 import { blockPartOf } from '../indexer/copier.ts';
 import { Indexer } from '../indexer/indexer.ts';
@@ -109,6 +110,7 @@ export class Engine implements EngineCalls {
   readonly #addedRanges = new Map<number, readonly Range[]>();
   readonly #addedPartitions: PartitionState[] = [];
   readonly #verdicts = new VerdictMemory();
+  readonly #fields = new FieldMemory();
   readonly #scheduler = new Scheduler(() => this.indexer.isWorking);
   #erasure: number | undefined;
   readonly #sliceMs: number;
@@ -271,8 +273,10 @@ export class Engine implements EngineCalls {
         return newestFirst(partitions, new Changes(output), roomBytes);
       case 'trouble':
         return new TroubleSearch(partitions, request, output, roomBytes);
-      case 'hints':
-        return hintsCollector(partitions, request.query, output);
+      case 'hints': {
+        const surveys = this.#fields.of(request.caller ?? '', request.ranges, request.seesPodStates === true);
+        return hintsCollector(partitions, request.query, output, surveys);
+      }
       case 'logql':
         return logqlCollector(partitions, request, output.logqlRequest, roomBytes);
       case 'fields':
@@ -350,7 +354,10 @@ export class Engine implements EngineCalls {
 
   async updateIndex(last: IndexUpdate): Promise<IndexState> {
     const update = { ...last, partitions: this.#addedPartitions.splice(0).concat(last.partitions) };
-    if (update.erasure !== this.#erasure) this.#verdicts.clear();
+    if (update.erasure !== this.#erasure) {
+      this.#verdicts.clear();
+      this.#fields.clear();
+    }
     this.#erasure = update.erasure;
     void this.indexer.updateIndex(update);
     void this.rebuilder.update(update);

@@ -5,8 +5,11 @@ import { after, before, describe, it } from 'node:test';
 import { Selection } from '../../../src/alerts/selection.ts';
 import { hintsOf } from '../../../src/api/search/query-hints.ts';
 import { PARSER_REVISION, stampOf } from '../../../src/search/blocks/revision.ts';
+import { FieldMemory } from '../../../src/search/hints/field-memory.ts';
+import { BUDGETS } from '../../../src/search/hints/probes.ts';
 import { ALWAYS, loggerOf, NEVER, rows } from '../../support/search-engine.ts';
 import { ModelTopic } from '../../support/search-model.ts';
+import { testTwins } from '../../support/twins.ts';
 
 const STATS = { kind: 'stats', by: [], field: null, percents: [], sort: 'count', limit: 10, timing: null };
 const stats = (more) => ({ ...STATS, ...more });
@@ -24,27 +27,38 @@ const LINES = [
   { service: 'db', sql: sqlOf('users'), msg: 'query' },
 ];
 
-function loggerWith(lines, options = {}) {
-  const topic = new ModelTopic(1);
+function append(topic, lines) {
   for (const line of lines)
     topic.append([{ partition: 0, laterMs: 1, codec: 'none', records: [{ value: JSON.stringify(line) }] }]);
+}
+
+function loggerWith(lines, options = {}) {
+  const topic = new ModelTopic(1);
+  append(topic, lines);
   return loggerOf(topic, options);
 }
 
-/** As the routes do it. `searches` counts those for the hints. */
+/** As the routes do it. `searches` counts those for the hints, and `hintBytes` is what they have read. */
 async function ask(logger, query, output = rows(10), period = ALWAYS) {
   const parsed = { query, output, ...period, isBackward: true, positions: null, timeoutMs: 600_000 };
   const answer = await logger.search(parsed);
   let searches = 0;
-  const open = (request) => {
+  let hintBytes = 0;
+  const open = async (request) => {
     searches += 1;
-    return logger.open(request);
+    const search = await logger.open(request);
+    const next = async (isLate) => {
+      const slice = await search.next(isLate);
+      hintBytes = slice.readBytes;
+      return slice;
+    };
+    return { ...search, next };
   };
   const isEmpty = (answer.matches ?? answer.hits.length) === 0;
   const outcome = { isEmpty, hasDoubts: logger.hasDoubts, answer };
   const found = await hintsOf({ times: logger.times, open }, logger.scope, parsed, outcome, NEVER);
   const hints = [...(answer.hints ?? []), ...(found.hints ?? [])];
-  return { ...answer, searches, hints, details: hints.map(({ detail }) => detail) };
+  return { ...answer, searches, hintBytes, hints, details: hints.map(({ detail }) => detail) };
 }
 
 const unknown = (field, nearest) => ({
@@ -222,3 +236,82 @@ it('an old field of an outdated block is not called unknown, but a misspelled on
     'None of the newest records has the field hots. Did you mean host?',
   ]);
 });
+
+describe('the cost of a hint', () => {
+  const QUESTIONS = [
+    ['NOT colour:1', COUNTS],
+    ['done OR colour:1', COUNTS],
+    ['NOT (staus:200 AND done)', COUNTS],
+    ['', stats({ by: ['colour'] })],
+    ['', stats({ share: 'colour:1' })],
+    ['', { ...RANKING, field: 'colour' }],
+  ];
+
+  it('a repeated query reads no record again, and gets the same hint', async () => {
+    for (const [query, output] of QUESTIONS) {
+      using logger = loggerWith(LINES);
+      const [first, second] = [await ask(logger, query, output), await ask(logger, query, output)];
+      assert.equal(first.hints.length, 1, query);
+      assert.deepEqual([second.hints, second.hintBytes], [first.hints, 0], query);
+    }
+  });
+
+  it('one pass looks for the field and collects the names to suggest', async () => {
+    using logger = loggerWith(LINES);
+    const { hintBytes, readBytes, hints } = await ask(logger, 'NOT staus:1', COUNTS);
+    assert.equal(hints[0].query, 'NOT status:1');
+    assert.ok(hintBytes > 0 && hintBytes <= readBytes, `${hintBytes} bytes beside ${readBytes}`);
+  });
+
+  it('the hint follows new records and deletions', async () => {
+    using logger = loggerWith(LINES);
+    const [topic] = logger.scope.topics;
+    const hints = async () => (await ask(logger, 'done', stats({ by: ['colour'] }))).hints;
+    assert.deepEqual(await hints(), [unknown('colour')]);
+    append(topic, [{ color: 'red' }]);
+    assert.deepEqual(await hints(), [unknown('colour', 'color')]);
+    append(topic, [{ colour: 'red' }, { msg: 'done' }]);
+    assert.deepEqual([await hints(), await hints()], [[], []]);
+    topic.partitions[0].offsets.first = LINES.length + 2;
+    assert.deepEqual(await hints(), [unknown('colour')]);
+  });
+
+  it('a search that has left out old records stays uncertain, until the index covers them', async () => {
+    const recent = Array.from({ length: 600 }, () => ({ msg: 'done', pad: 'x'.repeat(5000) }));
+    using logger = loggerWith(recent, { sizes: { blockBytes: 500_000, tailBytes: 1 } });
+    const details = async () => (await ask(logger, '', stats({ by: ['colour'] }))).details;
+    const uncertain = ['None of the newest records has the field colour.'];
+    assert.deepEqual([await details(), await details()], [uncertain, uncertain]);
+    await logger.index();
+    assert.deepEqual(await details(), ['No record has the field colour.']);
+  });
+
+  it('a search of more blocks than its budget stays uncertain when it is repeated', async (t) => {
+    const { steps } = BUDGETS.proof;
+    t.after(() => Object.assign(BUDGETS.proof, { steps }));
+    Object.assign(BUDGETS.proof, { steps: 2 });
+    const recent = Array.from({ length: 40 }, () => ({ msg: 'done', pad: 'x'.repeat(500) }));
+    using logger = loggerWith([{ colour: 'red' }, ...recent]);
+    await logger.index();
+    const details = async () => (await ask(logger, 'done', stats({ by: ['colour'] }))).details;
+    const uncertain = ['None of the newest records has the field colour.'];
+    assert.deepEqual([await details(), await details()], [uncertain, uncertain]);
+  });
+});
+
+testTwins(
+  'the searches for a field',
+  { caller: 'ann', field: 'a', topicId: 'a', first: 0, readableSinceMs: 0, seesPodStates: false },
+  { caller: 'bob', field: 'b', topicId: 'b', first: 1, readableSinceMs: 1, seesPodStates: true },
+  (one, other) => {
+    const memory = new FieldMemory();
+    const surveysOf = ({ caller, topicId, first, readableSinceMs, seesPodStates }) =>
+      memory.of(
+        caller,
+        [{ partition: { topicId, index: 0, reading: null, first }, readableSinceMs }],
+        seesPodStates,
+      );
+    surveysOf(one).set(one.field, { isFound: true, isWhole: false, names: new Set(), ends: new Map() });
+    return surveysOf(other).get(other.field) !== undefined;
+  },
+);
