@@ -24,7 +24,7 @@ import { explainFatal, explainText, explainValue, explainWords } from './wording
 const FIELDS_MAX = 32;
 
 async function* explainEmpty(diagnosis: Diagnosis, fields: FieldCheck, period: Period): Steps<void> {
-  const { syntax } = queryOf(diagnosis.text);
+  const { syntax } = diagnosis;
   const groups = groupNamesOf(syntax);
   const terms = wantedTermsOf(syntax).filter(({ field }) => !groups.includes(field ?? ''));
   yield* explainHidden(
@@ -56,9 +56,10 @@ async function* diagnose(
   const foreign = isEmpty ? foreignHintOf(diagnosis.text) : null;
   if (foreign !== null) return diagnosis.add(foreign);
   yield* isEmpty ? explainEmpty(diagnosis, fields, period) : explainWords(diagnosis, period, false);
-  const { syntax } = queryOf(diagnosis.text);
-  const [own, ofShare] = [mentionsIn(diagnosis.text), mentionsIn(share?.query ?? '')];
-  const groups = [syntax, queryOf(share?.query ?? '').syntax].flatMap(groupNamesOf);
+  const { syntax } = diagnosis;
+  const own = mentionsIn(diagnosis.text);
+  const ofShare = share ? mentionsIn(share.query) : [];
+  const groups = (share ? [syntax, queryOf(share.query).syntax] : [syntax]).flatMap(groupNamesOf);
   const proven = isEmpty ? [] : own.filter(({ isRequired }) => isRequired).map(({ term }) => term.field);
   for (const field of [...groups, ...proven]) fields.checked.add(field);
   for (const field of unseen) yield* fields.checkCounted(field);

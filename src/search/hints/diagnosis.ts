@@ -1,7 +1,7 @@
 // The hints about one query, and what their corrected queries are made with.
 import type { SearchHint } from '../../contract/search.ts';
 import { queryOf } from '../filter/query.ts';
-import type { Term } from '../query/syntax.ts';
+import type { Syntax, Term } from '../query/syntax.ts';
 import type { Probes } from './probes.ts';
 
 export const TERMS_MAX = 8;
@@ -26,11 +26,13 @@ export function replaced(text: string, { position }: Term, value: string, better
 
 export class Diagnosis {
   readonly text: string;
+  readonly syntax: Syntax;
   readonly probes: Probes;
   readonly hints: SearchHint[] = [];
 
   constructor(text: string, probes: Probes) {
     this.text = text;
+    this.syntax = queryOf(text).syntax;
     this.probes = probes;
   }
 

@@ -3,7 +3,6 @@ import { copyOf } from '../aggregate/aggregator.ts';
 import type { FieldTerm } from '../aggregate/named-fields.ts';
 import { type Entry, readerOf } from '../fields/entry.ts';
 import { EXTRACTED } from '../fields/source.ts';
-import { queryOf } from '../filter/query.ts';
 import { nearestOf } from '../query/nearest.ts';
 import type { Syntax, Term } from '../query/syntax.ts';
 import { type Diagnosis, escaped, replaced, TERMS_MAX } from './diagnosis.ts';
@@ -26,7 +25,7 @@ export async function* explainHidden(diagnosis: Diagnosis, terms: readonly Field
     if (hidden.has(field) || (yield* diagnosis.probes.find({ ...term, field: field + EXTRACTED })) !== 'some')
       continue;
     // If sources have the value too, the line's field must make a difference to the whole query.
-    const { syntax } = queryOf(diagnosis.text);
+    const { syntax } = diagnosis;
     const isMeant =
       (yield* diagnosis.probes.find(term)) !== 'some' ||
       ((yield* diagnosis.probes.find(replacedIn(syntax, field))) === 'some' &&

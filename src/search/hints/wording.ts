@@ -19,7 +19,7 @@ const SPELLINGS: readonly (readonly [RegExp, (...parts: string[]) => string])[] 
 
 /** Looks for a line that has the query's words only inside longer ones. Beside matches, only names of exceptions count. */
 export async function* explainWords(diagnosis: Diagnosis, period: Period, isEmpty: boolean): Steps<void> {
-  const { syntax } = queryOf(diagnosis.text);
+  const { syntax } = diagnosis;
   const words = wantedWordsOf(diagnosis.text, syntax).filter(({ text }) => isEmpty || namesException(text));
   const query = withWildcards(diagnosis.text, words);
   if (words.length === 0 || !isValid(query)) return;
@@ -39,7 +39,7 @@ export async function* explainWords(diagnosis: Diagnosis, period: Period, isEmpt
 export async function* explainText(diagnosis: Diagnosis, period: Period): Steps<void> {
   const query = quotedQueryOf(diagnosis.text);
   if (query === null || !isValid(query)) return;
-  const missed: Syntax = { kind: 'not', operand: queryOf(diagnosis.text).syntax };
+  const missed: Syntax = { kind: 'not', operand: diagnosis.syntax };
   const detail =
     'This was read as query syntax, but some lines contain it as text. Put it in quotes to find them.';
   if (
@@ -54,7 +54,7 @@ export async function* explainFatal(diagnosis: Diagnosis, period: Period): Steps
   const query = diagnosis.text.replace(ERROR_ALONE, (all, list) =>
     list ? `${all} OR fatal` : 'level:>=error',
   );
-  const { syntax } = queryOf(diagnosis.text);
+  const { syntax } = diagnosis;
   if (query === diagnosis.text || !wantedTermsOf(syntax).some(({ field }) => field === 'level')) return;
   const missed: Syntax = { kind: 'not', operand: syntax };
   const operands = [parseQuery('level:fatal'), queryOf(query).syntax, missed];
