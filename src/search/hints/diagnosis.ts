@@ -7,8 +7,6 @@ import type { Probes } from './probes.ts';
 export const TERMS_MAX = 8;
 export const HINTS_MAX = 3;
 
-export const escaped = (text: string): string => text.replace(/[^\w]/g, '\\$&');
-
 export function isValid(query: string): boolean {
   try {
     queryOf(query);
@@ -20,7 +18,7 @@ export function isValid(query: string): boolean {
 
 /** Replaces the first such value of a term. */
 export function replaced(text: string, { position }: Term, value: string, better: string): string {
-  const whole = new RegExp(String.raw`(?<![\w.])${escaped(value)}(?![\w.])`);
+  const whole = new RegExp(String.raw`(?<![\w.])${RegExp.escape(value)}(?![\w.])`);
   return text.slice(0, position) + text.slice(position).replace(whole, () => better);
 }
 

@@ -5,7 +5,7 @@ import { type Entry, readerOf } from '../fields/entry.ts';
 import { EXTRACTED } from '../fields/source.ts';
 import { nearestOf } from '../query/nearest.ts';
 import type { Syntax, Term } from '../query/syntax.ts';
-import { type Diagnosis, escaped, replaced, TERMS_MAX } from './diagnosis.ts';
+import { type Diagnosis, replaced, TERMS_MAX } from './diagnosis.ts';
 import { BUDGETS, type Steps } from './probes.ts';
 
 export const NAMED_SOURCES = ['namespace', 'workload', 'container'];
@@ -33,7 +33,7 @@ export async function* explainHidden(diagnosis: Diagnosis, terms: readonly Field
     if (isMeant) hidden.add(field);
   }
   if (hidden.size === 0) return;
-  const names = [...hidden].map(escaped).join('|');
+  const names = [...hidden].map(RegExp.escape).join('|');
   const written = new RegExp(String.raw`(?<=^|[\s("+!-])(?:${names})(?="?\s*[:=<>!])`, 'g');
   diagnosis.add({
     code: 'hidden-field',

@@ -4,7 +4,7 @@ import { type FieldTerm, type Mention, mentionsOf, writtenSyntaxOf } from '../ag
 import { CAUSE_FIELD } from '../filter/causes.ts';
 import { PATTERN_FIELD } from '../filter/patterns.ts';
 import { nearestOf } from '../query/nearest.ts';
-import { type Diagnosis, escaped } from './diagnosis.ts';
+import type { Diagnosis } from './diagnosis.ts';
 import type { Found, Steps } from './probes.ts';
 
 /** With more words without a field, the query is rather a pasted message, in which `db:5432` names no field. */
@@ -61,7 +61,7 @@ export class FieldCheck {
   async *explainField(term: FieldTerm, found: Found, text: string, isUnseen = false): Steps<void> {
     const { field } = term;
     const isProse = (text.replace(/"[^"]*"/g, '""').match(PLAIN_WORDS) ?? []).length >= PROSE_WORDS_MIN;
-    const before = String.raw`(?<=^|[\s(+!-])${escaped(field)}`;
+    const before = String.raw`(?<=^|[\s(+!-])${RegExp.escape(field)}`;
     // `Error: no stock` is the start of a message, and `user=bob` may be a part of one.
     const asField = new RegExp(String.raw`${before}(?=:\S|\s+:|\s*[<>]|\s*[!=]=)`, 'g');
     const asPair = new RegExp(String.raw`${before}(?=\s*=)`, 'g');

@@ -5,7 +5,7 @@ import type { Period } from '../protocol/types.ts';
 import { isCamelCase, namesException, wantedWordsOf, withWildcards } from '../query/longer-words.ts';
 import { quotedQueryOf } from '../query/pasted.ts';
 import { parseQuery, type Syntax, type Term, wantedTermsOf } from '../query/syntax.ts';
-import { type Diagnosis, escaped, isValid } from './diagnosis.ts';
+import { type Diagnosis, isValid } from './diagnosis.ts';
 import { type Steps, WILDCARD_LIMITS } from './probes.ts';
 
 const ERROR_ALONE = /(?<![\w.])level ?[:=] ?(?:(?:error|"error")(?![^\s)])|(\([^()]*\berror\b))/gi;
@@ -71,9 +71,11 @@ export async function* explainValue(diagnosis: Diagnosis, term: FieldTerm, value
   // Some programs do write 2xx.
   const literal: Term = isClass ? { ...term, kind: 'wildcard', isWhole: true, parts: ['', '?', 'xx'] } : term;
   if ((yield* diagnosis.probes.find(literal)) === 'some') return;
-  const corrected = `${escaped(term.field).replace(/\\([.@])/g, '$1')}:${better}`;
+  const corrected = `${term.field.replace(/[^\w.@]/g, '\\$&')}:${better}`;
   if (!isClass && (yield* diagnosis.probes.find(parseQuery(corrected))) !== 'some') return;
-  const written = new RegExp(String.raw`${escaped(term.field)}\s*(?::=?|==?)\s*${escaped(value)}`);
+  const written = new RegExp(
+    String.raw`${RegExp.escape(term.field)}\s*(?::=?|==?)\s*${RegExp.escape(value)}`,
+  );
   diagnosis.add({
     code: 'foreign-syntax',
     detail: `${value} is searched as literal text. Write ${corrected}.`,
