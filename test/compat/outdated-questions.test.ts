@@ -1,4 +1,4 @@
-// The top lines, distinct counts and shares are those of a naive scan, also in the blocks that an earlier parser has written.
+// The top lines, distinct counts and shares are those of a naive scan, also in the blocks of earlier releases and parsers.
 import assert from 'node:assert/strict';
 import { mkdtempDisposableSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -9,7 +9,7 @@ import { SEED } from '../support/random.ts';
 import { loggerOf } from '../support/search-engine.ts';
 import { ModelTopic } from '../support/search-model.ts';
 import { checkQuestions, questions } from '../support/search-questions.ts';
-import { RECORDED, writeFiles } from './recorded-index.ts';
+import { OUTDATED_WRITERS, RECORDED, writeFiles } from './recorded-index.ts';
 
 for (const [writer, { topics }] of Object.entries(RECORDED))
   for (const [at, { batches, sizes, files }] of topics.entries())
@@ -25,5 +25,5 @@ for (const [writer, { topics }] of Object.entries(RECORDED))
         wanted: [],
         isStrained: true,
       });
-      assert.ok(outdatedBlocks > 0);
+      assert.equal(outdatedBlocks > 0, OUTDATED_WRITERS.includes(writer));
     });

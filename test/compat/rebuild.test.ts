@@ -14,16 +14,15 @@ import {
   clockOf,
   filesOf,
   LAST,
-  MARKED,
   MINUTE_MS,
   memberOf,
   ROWS,
   TOTAL,
   topicOf,
 } from './rebuild/members.ts';
-import { RECORDED } from './recorded-index.ts';
+import { CURRENT_WRITERS, OUTDATED_WRITERS } from './recorded-index.ts';
 
-for (const name of Object.keys(RECORDED))
+for (const name of OUTDATED_WRITERS)
   test(`the blocks of ${name} on the volume are rebuilt once, also through a rollback`, async () => {
     using logger = memberOf(topicOf());
     logger.inherit(name);
@@ -37,17 +36,16 @@ for (const name of Object.keys(RECORDED))
     for (const next of [LAST, undefined]) {
       await logger.start(next);
       await logger.engine.rebuilder?.update(logger.updateOf());
-      assert.deepEqual(await logger.check(), next ? MARKED : []);
+      assert.deepEqual(await logger.check(), []);
     }
     assert.equal(await logger.outdated(), 0);
     assert.deepEqual(filesOf(logger), rebuilt);
   });
 
-test("the last release's blocks and objects are rebuilt once, also through a rollback", async (t) => {
+test('the blocks and objects of 0.11.0 are rebuilt once, also through a rollback', async (t) => {
   clockOf(t);
   using leader = memberOf(topicOf());
-  await leader.start(LAST);
-  await leader.lead();
+  leader.inherit('0.11.0', 'uploaded');
   await leader.start();
   assert.deepEqual(await leader.check(), AFFECTED);
   await leader.rebuild();
@@ -58,11 +56,28 @@ test("the last release's blocks and objects are rebuilt once, also through a rol
   for (const next of [LAST, undefined]) {
     await leader.start(next);
     await leader.lead();
-    assert.deepEqual(await leader.check(), next ? MARKED : []);
+    assert.deepEqual(await leader.check(), []);
   }
   assert.equal(await leader.outdated(), 0);
   assert.deepEqual(filesOf(leader), rebuilt);
 });
+
+for (const name of CURRENT_WRITERS)
+  for (const state of ['uploaded', 'archived'])
+    test(`the ${state} blocks of ${name} answer every query, and none is rebuilt`, async (t) => {
+      clockOf(t);
+      const topic = topicOf();
+      using leader = memberOf(topic);
+      leader.inherit(name, state);
+      if (state === 'archived') topic.partition(0).bucketBelow = ROWS;
+      const [files, objects] = [filesOf(leader), new Map(leader.archive.objects)];
+      await leader.start();
+      await leader.rebuild();
+      await leader.lead();
+      assert.equal(await leader.outdated(), 0);
+      assert.deepEqual([filesOf(leader), leader.archive.objects], [files, objects]);
+      assert.deepEqual(await leader.check(), []);
+    });
 
 test('the newest block comes first, and a restart continues with the rest', async (t) => {
   const topic = topicOf();
@@ -226,7 +241,7 @@ test("the leader rebuilds the bucket's objects, and deletes the old ones after t
   assert.deepEqual(await leader.check(), []);
 });
 
-for (const name of Object.keys(RECORDED))
+for (const name of OUTDATED_WRITERS)
   test(`leaders of the last release and of this version take turns, and rebuild each object of ${name} once`, async (t) => {
     clockOf(t);
     const topic = topicOf();
@@ -237,7 +252,7 @@ for (const name of Object.keys(RECORDED))
     for (const next of [LAST, undefined, LAST, undefined]) {
       await leader.start(next);
       await leader.lead();
-      assert.deepEqual(await leader.check(), next ? MARKED : []);
+      assert.deepEqual(await leader.check(), []);
     }
     assert.deepEqual(
       mock.calls.filter(({ arguments: [, , bytes] }) => bytes !== null),

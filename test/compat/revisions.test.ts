@@ -9,7 +9,6 @@ import { NO, spread, UNSURE, YES } from '../../src/search/filter/match-mask.ts';
 import { queryOf } from '../../src/search/filter/query.ts';
 import { BlockWriter } from '../../src/search/indexer/block-writer.ts';
 import { Records } from '../../src/search/records/records.ts';
-import { FAILURES_WITH_VALUES, MEASUREMENT_LINES } from '../support/level-lines.ts';
 import { lastRelease } from '../support/releases.ts';
 import { indexed } from '../support/search-block.ts';
 import {
@@ -21,8 +20,7 @@ import {
   START_MS,
   sizes,
 } from '../support/search-model.ts';
-import { TRACED_LINES } from '../support/traced-lines.ts';
-import { blocksBy, inputsOf, opened, RECORDED } from './recorded-index.ts';
+import { blocksBy, CURRENT_WRITERS, inputsOf, opened, RECORDED, REREAD_LINES } from './recorded-index.ts';
 
 const MODULES = [
   'indexer/block-writer',
@@ -91,19 +89,7 @@ function checkAfterRollback(path, lines, queries): void {
   }
 }
 
-/** The two parsers differ in some of these, or store them differently. */
-const REREAD_LINES = [
-  ...Object.keys(TRACED_LINES),
-  ...FAILURES_WITH_VALUES.slice(0, 10),
-  ...MEASUREMENT_LINES.slice(0, 3),
-  'QuorumError: 1 of 3 (DEBUG)',
-  'saved order 17 (qty=1, item=Shirt - Blue)',
-  '[item=Shirt - Blue] saved, too',
-  'stored Order(node=x, city=oslo) service=cart, id=1, id=2',
-  'sent body.city=oslo, n=1',
-  JSON.stringify({ log: 'moved node=x, service=cart, n=1', kubernetes: { pod_name: 'web-1' } }),
-  JSON.stringify({ log: 'moved node=x, service=cart, n=1', stream: 'stdout' }),
-];
+const REREAD_FIELDS = ['level', 'service', 'item', 'user', 'city', 'node'];
 const REREAD_QUERIES = [
   ...['level:error', 'level:debug', 'level:*', 'error', 'debug', 'service:cart', 'service:*', 'node:x'],
   ...['item:=Shirt', 'item:Blue', 'user:*', 'user:="%d"', 'items:d', 'city:=oslo', 'id:=1', 'oslo'],
@@ -137,25 +123,33 @@ for (const [name, versions] of Object.entries({
     ));
 
   // Another line could supply a word or a mark that the block must have, so each also gets a block with only plain lines.
-  test(`both versions keep their own reading of a line in a block that ${name}`, async () => {
+  test(`both versions are right about each reread line in a block that ${name}`, async () => {
     for (const lines of [REREAD_LINES, ...REREAD_LINES.map((one) => ['plain', one, 'plain'])]) {
       using one = await indexed(inputsOf(lines), { ...versions, joinedRows: 2 });
-      check(one, REREAD_QUERIES, ['level', 'service', 'item', 'user', 'city', 'node']);
+      check(one, REREAD_QUERIES, REREAD_FIELDS);
       checkAfterRollback(one.block.head.path, lines, REREAD_QUERIES);
     }
   });
 }
 
-test('the marks for the last release cost this version no read', async () => {
-  using one = await indexed(inputsOf(REREAD_LINES), { joinedRows: 12 });
+for (const writer of ['0.11.0', '0.12.0'])
+  test(`the blocks of ${writer} are right about each reread line`, async () => {
+    for (const recorded of blocksBy(writer, 'reread')) {
+      using one = await opened(recorded);
+      check(one, REREAD_QUERIES, REREAD_FIELDS);
+    }
+  });
+
+// Stored data: 0.12.0 wrote columns that made 0.11.0 read these records after a rollback.
+test('the rollback columns of 0.12.0 cost no read', async () => {
+  using one = await opened(blocksBy('0.12.0', 'reread')[0]);
   for (const text of ['level:error', 'user:*', 'item:Blue'])
     assert.equal(one.check(queryOf(text), text), 0, text);
 });
 
 test('an outdated block answers words and sources, and the records decide every other field', async () => {
-  const kubernetes = { namespace_name: 'shop', pod_name: 'web-1' };
-  const lines = ['INFO paid n=1', 'sent'].map((log) => JSON.stringify({ log, kubernetes }));
-  using one = await indexed(inputsOf(lines), { writtenBy: former });
+  // Its lines are `INFO paid n=1` and `sent`, from the pod web-1.
+  using one = await opened(blocksBy('0.11.0', 'sources')[0]);
   const expected = {
     paid: 0,
     'pod:web-1': 0,
@@ -169,7 +163,7 @@ test('an outdated block answers words and sources, and the records decide every 
 });
 
 for (const [writer, { blocks }] of Object.entries(RECORDED)) {
-  // The joined ones were made of the blocks of 0.11.0, as after a rollback.
+  // The joined ones were made of the blocks of a later version, as after a rollback.
   test(`the blocks that ${writer} has written or joined contradict no query`, async () => {
     for (const [at, recorded] of [...blocks.varied, ...(blocks.joined ?? [])].entries()) {
       const random = await fc.sample(query, { numRuns: 3 * RUNS.numRuns, seed: RUNS.seed + at });
@@ -178,12 +172,12 @@ for (const [writer, { blocks }] of Object.entries(RECORDED)) {
     }
   });
 
-  test(`a block takes in no outdated one of ${writer} from its columns`, async () => {
+  test(`a block takes in one of ${writer} from its columns only if that is not outdated`, async () => {
     const [small] = blocks.small;
-    using outdated = await opened(small);
+    using recorded = await opened(small);
     using current = await indexed(inputsOf(small.lines), { hasRoom: true });
     const isTakenIn = ({ block }) => atOnce(new BlockWriter(0, SIZES).addBlock(block));
-    assert.deepEqual([outdated, current].map(isTakenIn), [false, true]);
+    assert.deepEqual([recorded, current].map(isTakenIn), [CURRENT_WRITERS.includes(writer), true]);
   });
 }
 

@@ -12,6 +12,7 @@ import { RECORDED, writeFiles } from '../recorded-index.ts';
 // The recorded indexes belong to the topic and the sizes that follow, so these must not change.
 export const ROWS = 120;
 const SIZES = { blockBytes: 1000, tailBytes: 1, partBytes: 200 };
+export const RECUT_SIZES = { blockBytes: 700 };
 const LINES = [
   'info: served {"status":503}',
   'INFO paid Order(id=7, city=oslo)',
@@ -22,8 +23,6 @@ const LINES = [
 ];
 /** These read records while a block is outdated. */
 export const AFFECTED = ['status:>=500', 'city:=oslo', 'level:>=error', 'error'];
-/** These read records after a rollback: see indexer/rollback.ts. */
-export const MARKED = AFFECTED.slice(1);
 const UNAFFECTED = ['', 'paid', 'service:cart'];
 export const COUNT = { kind: 'counts', by: { field: 'level', limit: 9 }, buckets: 1, span: [] };
 /** Without levels, which the records of an outdated block decide. */
@@ -62,12 +61,13 @@ export function memberOf(topic, shared = undefined, copyBlock = undefined) {
   let version = null;
   return Object.assign(Object.create(logger), {
     archive,
+    directory: folder.path,
     /** A change applies at the next start. */
     sizes: options.sizes,
     files: () => globSync(`${folder.path}/*/*/*`).sort(),
     /**
      * Takes over what a release has left. Its blocks are on the volume (`indexed`), in the bucket (`archived`), or in both (`uploaded`).
-     * `scattered` is like `uploaded`, with a block for each record.
+     * `scattered` is like `uploaded`, with a block for each record. `recut` is like `indexed`, with RECUT_SIZES.
      */
     inherit(writer: string, state = 'indexed') {
       const { files, objects } = RECORDED[writer].members[state];
