@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { type AddressInfo, connect, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -15,7 +15,14 @@ import { eventually } from '../support/eventually.ts';
 import { Loggers } from '../support/loggers.ts';
 import { lastRelease, type Release } from '../support/releases.ts';
 import { numbered, PodFiles } from '../support/switching.ts';
-import { JOB_LINES, STORED_STATE, startCollector, WEB_LINES } from './collector-node.ts';
+import {
+  JOB_LINES,
+  kubernetesWith,
+  PRIVATE_POD,
+  startCollector,
+  storedStateOf,
+  WEB_LINES,
+} from './collector-node.ts';
 
 const WAIT_MS = 60_000;
 const PROBLEM = /damaged|lost|cannot/;
@@ -42,8 +49,9 @@ async function setUp(t, options = {}) {
     api,
     directory,
     files: new PodFiles(directory),
-    async start(endpoint: string, release?: Release) {
-      collectors.push(await startCollector(directory, endpoint, release));
+    linesOf,
+    async start(endpoint: string, release?: Release, variables = {}) {
+      collectors.push(await startCollector(directory, endpoint, release, variables));
       return collectors.at(-1);
     },
     async assertStored(pod: string, from: number, to: number): Promise<void> {
@@ -74,19 +82,27 @@ function writeSnapshot(directory: string): void {
   assert.ok(store.names().includes('positions'));
 }
 
-test('the queued lines of 0.11.0 are stored once, and reading continues at its positions', async (t) => {
-  const node = await setUp(t);
-  const input = brotliDecompressSync(readFileSync(STORED_STATE));
-  execFileSync('tar', ['-xf', '-', '-C', node.directory], { input });
-  const { delivered, queued, unread } = WEB_LINES;
-  const end = delivered + queued + unread;
-  const collector = await node.start(node.api);
-  await node.assertStored('web', delivered, end);
-  node.files.write('shop_web', numbered('web', end, end + 10));
-  await node.assertStored('web', delivered, end + 10);
-  await node.assertStored('job', 0, JOB_LINES);
-  assert.doesNotMatch(collector.output(), PROBLEM);
-});
+for (const writer of ['0.11.0', '0.12.0'])
+  test(`the queued lines of ${writer} are stored once, and reading continues at its positions`, async (t) => {
+    const node = await setUp(t);
+    const input = brotliDecompressSync(readFileSync(storedStateOf(writer)));
+    execFileSync('tar', ['-xf', '-', '-C', node.directory], { input });
+    const { delivered, queued, unread } = WEB_LINES;
+    const end = delivered + queued + unread;
+    // With a Kubernetes API, a collector warns unless it finds its own log.
+    const own = join(node.directory, 'pods/default_collector-x_0a/collector');
+    mkdirSync(own, { recursive: true });
+    writeFileSync(join(own, '0.log'), '');
+    // The pod that had opted out is gone from the API, so only its saved position keeps its lines out.
+    using kubernetes = await kubernetesWith(node.directory, ['web']);
+    const collector = await node.start(node.api, undefined, kubernetes.environment);
+    await node.assertStored('web', delivered, end);
+    node.files.write('shop_web', numbered('web', end, end + 10));
+    await node.assertStored('web', delivered, end + 10);
+    await node.assertStored('job', 0, JOB_LINES);
+    assert.deepEqual(await node.linesOf(PRIVATE_POD), []);
+    assert.doesNotMatch(collector.output(), PROBLEM);
+  });
 
 for (const loggers of ['today’s', 'the last release’s'])
   test(`a rollback and a second upgrade continue from a queue, with ${loggers} loggers`, async (t) => {
