@@ -14,8 +14,6 @@ export interface Answer {
   readonly outcome: string;
   /** The lines that a query finds, the rows that dlog prints, or the records that it stores. */
   readonly rows: readonly unknown[];
-  /** dlog search has said that it stopped at its default limit. With --plain, a match may have several rows. */
-  readonly isCut?: true;
 }
 
 /** These depend on the state of the index, or are advice. A cursor is opaque. */
@@ -97,9 +95,7 @@ async function produce(version: Version, { api, dataDir }: LoggerProcess, { args
 export async function answerOf(version: Version, logger: LoggerProcess, input: Input): Promise<Answer> {
   if ('query' in input) return search(logger.api, input.query);
   if ('file' in input) return produce(version, logger, input);
-  const notes: string[] = [];
-  const answer = await dlog(version, logger.api, input.args, (text) => notes.push(text));
-  return /stopped at the (newest|oldest) 100;/.test(notes.join()) ? { ...answer, isCut: true } : answer;
+  return dlog(version, logger.api, input.args);
 }
 
 /** Shows the outcomes, the flags that are set, and the first row that differs. */

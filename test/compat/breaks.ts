@@ -10,22 +10,6 @@ export interface Break {
   readonly lost: Readonly<Record<string, RegExp>>;
 }
 
-export const BREAKS: readonly Break[] = [
-  { note: 'WebSocket append stream', lost: {} },
-  { note: '`kube-untrusted`', lost: {} },
-  { note: '`not-confirmed`', lost: {} },
-  { note: 'listens only on the loopback address', lost: {} },
-  { note: '`unknown-host`', lost: {} },
-  { note: 'level 9', lost: {} },
-  { note: '`dlog raise-format`', lost: { 'dlog lines': /\braise-format\b/, dlog: /^dlog raise-format / } },
-  { note: '`POST /api/v1/format`', lost: { routes: /^POST \/api\/v1\/format\b/ } },
-  { note: 'raiseFormat', lost: { packageParts: /^LogClient\.raiseFormat$/ } },
-  { note: '`collector.image`', lost: { chartParts: /^values\.collector\.image\./ } },
-  { note: 'OpenTelemetry Collector', lost: { packageParts: /^npm run test:opentelemetry$/ } },
-  { note: 'A search or Loki query without a topic', lost: {} },
-  { note: 'has no `share`, instead of 0', lost: {} },
-  { note: '`WorkloadInTrouble`', lost: {} },
-  { note: 'restores the newest backup', lost: { variables: /DLOG_AUTO_RESTORE is "false"/ } },
-];
+export const BREAKS: readonly Break[] = [];
 
 export const lostIn = (list: string): RegExp[] => BREAKS.flatMap(({ lost }) => lost[list] ?? []);

@@ -96,7 +96,7 @@ const SCOPES = [
 ];
 const before = (seconds: number): string => new Date(END_MS - 1000 * seconds).toISOString();
 /** Each has both ends, since an answer would otherwise depend on the present time. */
-export const PERIODS = [
+const PERIODS = [
   `--since ${before(700)} --until ${before(0)}`,
   `--since ${before(110)} --until ${before(5)}`,
 ];

@@ -1,5 +1,5 @@
-// The last release may run beside today's loggers, so the same commands must give it the same groups. It forgets
-// groups that are idle for a week, so those must return whole when they are used again.
+// The last release may run beside today's loggers, so the same commands must give it the same groups. Stored data: releases before 0.12.0
+// forgot groups that were idle for a week, so a replica may lack such a group, which must return whole when it is used again.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
@@ -41,7 +41,7 @@ const anyChange: fc.Arbitrary<GroupCommand | string> = fc.oneof(
   name,
 );
 
-test('the last release derives the same groups from the same commands within a week', async () => {
+test('the last release derives the same groups from the same commands', async () => {
   const released = await (await lastRelease()).import('groups/table.ts');
   const steps = fc.array(fc.tuple(anyChange, fc.nat(8), fc.boolean()), { size: 'medium', maxLength: 100 });
   await fc.assert(
@@ -49,8 +49,8 @@ test('the last release derives the same groups from the same commands within a w
       const former = new released.GroupTable();
       let present = new GroupTable();
       let nowMs = 0;
-      for (const [change, minutes, isCopied] of all) {
-        nowMs += minutes * 60_000;
+      for (const [change, days, isCopied] of all) {
+        nowMs += (days * WEEK_MS) / 7;
         if (isCopied) present = present.copy();
         for (const table of [former, present])
           if (typeof change === 'string') table.deleteTopic(change);
@@ -95,7 +95,8 @@ for (const [use, act] of Object.entries(USES))
     };
     const offsets = Array.from({ length: 100 }, (_, at) => offsetOf(`t${at}`));
     await groups.coordinator.commit('idle', NOBODY, offsets);
-    replicateTo(former);
+    // The replicas that have forgotten the group are those that never get this command.
+    replicateTo();
     groups.nowMs += 2 * WEEK_MS;
     await groups.coordinator.commit('other', NOBODY, offsets);
     replicateTo(former);

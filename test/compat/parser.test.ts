@@ -56,7 +56,6 @@ test(`today's parser differs from the last release's only in reviewed ways, with
   const former = {
     ...(await released.import('search/fields/parse.ts')),
     ...(await released.import('search/fields/entry.ts')),
-    addedNamesOf: (entry) => [...former.embeddedOf(entry).names, ...former.correctedOf(entry).names],
   };
   const differences = samples.flatMap((sample) => differencesIn(sample, former));
   const kinds = Object.entries(KINDS);

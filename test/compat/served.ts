@@ -122,6 +122,8 @@ const CRASH = {
 
 const STATE = new PodStory('ledger', Date.now()).is(0, 'unscheduled').lines;
 
+const DOWN = new PodStory('mailer', Date.now()).isDown(0).lines;
+
 const SERVED = new PodStory('gateway', Date.now()).writes(0, 'info: served after 12ms {"status":503}').lines;
 const TOOK = encodeURIComponent(String.raw`/after (?<took>\d+)ms/`);
 
@@ -252,12 +254,24 @@ const CALLS: readonly Call[] = [
   ['GET /api/v1/search?topic=pods*&highest=status&lowest=status'],
   ['GET /api/v1/search/stats?topic=pods*&by=workload&distinct=pod&share=level:error&sort=share&buckets=2'],
   ['POST /v1/logs?nodes=true', { resourceLogs: [] }],
+  ['POST /v1/logs', JSON.parse(storyRequestOf(DOWN)), { 'dlog-topic': 'pods.{namespace}' }],
+  ['GET /api/v1/search/trouble?topic=pods*&q=workload:mailer'],
+  ['GET /api/v1/search?topic=pods*&q=workload:mailer&podStates=true&fields=true'],
+  ['GET /api/v1/search?q=workload:cart&fields=true', undefined, { prefer: 'return=minimal' }],
+  ['GET /api/v1/search/stats?topic=pods*&by=workload&storedSince=15m'],
+  ['GET /api/v1/search?topic=pods*&q=NOT+worklaod:cart'],
+  ['GET /api/v1/topics/parted/log'],
+  ['POST /api/v1/log', [{ value: 'a', createTime: 1 }]],
+  ['POST /api/v1/erasure/lines/plan', { lines: [] }],
+  ['POST /api/v1/erasure/lines', { lines: [{ topic: 'pods.shop' }] }],
 ];
 
 async function answerTo(api: string, [call, body, headers]: Call, name: string): Promise<string[]> {
   const [method = '', path] = call.split(' ');
   const sent =
-    body === undefined ? {} : { headers: { ...JSON_BODY, ...headers }, body: JSON.stringify(body) };
+    body === undefined
+      ? { headers: { ...headers } }
+      : { headers: { ...JSON_BODY, ...headers }, body: JSON.stringify(body) };
   const answer = await fetch(`${api}${path}`, { method, redirect: 'manual', ...sent });
   const text = await answer.text();
   if (answer.status === 404) return [];
@@ -300,13 +314,16 @@ const COMMANDS = [
   'logs -n shop -i collected -e nothing -E proxy --all-containers=true',
   'erase orders --through 0 --yes',
   'erase mistyped --yes',
-  'raise-format 9 --yes',
   'logs -n shop --exclude-pod ledger',
   String.raw`stats -n shop /(?<took>\d+)ms/ --field took --by status`,
   'logs --from-cluster prod -n shop',
   'trouble -A',
   'search -n shop --highest status',
   'stats -n shop --by workload --distinct pod --share level:error',
+  'erase --matching city:=oslo --topic remote-pods.* --since 1h',
+  'erase --matching city:=oslo --topic remote-pods.* --since 1h --yes',
+  'erase --matching absent --yes',
+  'tail --topic parted --partition 1 --from earliest',
 ];
 
 async function dlogAnswers({ dlog }: Version, api: string): Promise<string[]> {
