@@ -13,7 +13,14 @@ import { withFieldsOf } from './kept.ts';
  * The archives with the story of write-data.ts, as far as their format goes. Each name begins with that format. A number alone stands for
  * the first release with this format: 0.1a (1), 0.1b (2), 0.3.0 (3 to 6), 0.4.0 (7), 0.5.0 (8) and 0.6.0 (9).
  */
-export const ARCHIVES = [...'123456789', '1-by-0.11.0', '2-by-0.11.0', '4-by-0.11.0', '9-by-0.11.0'];
+export const ARCHIVES = [
+  ...'123456789',
+  '1-by-0.11.0',
+  '2-by-0.11.0',
+  '4-by-0.11.0',
+  '9-by-0.11.0',
+  '9-by-0.12.0',
+];
 export const formatOf = (archive: string): number => Number.parseInt(archive, 10);
 /** The default topic is named after it. */
 export const CLUSTER = 'kept';
@@ -31,6 +38,14 @@ export const LEAK = {
   erased: 'the password is swordfish',
   kept: 'the password was changed',
 };
+/** From 0.12.0 on, a later erasure has overwritten the lines of this namespace that have the word `secret`. */
+export const SPILL = {
+  namespace: 'spill',
+  secret: 'hunter2',
+  lines: ['login with hunter2', 'login done', 'retry with hunter2', 'retry done'],
+};
+/** From 0.12.0 on, this namespace has the states of two workloads that were down. The one named `recovered` is up again. */
+export const OUTAGES = { namespace: 'stalled', down: 'ledger', recovered: 'mailer' };
 /** Each archive has its own prefix, so that one server can hold all. */
 export const bucketUrlOf = (archive: string): string =>
   `s3://${BUCKET}/${CLUSTER}${archive === String(BUCKET_FORMAT) ? '' : `-${archive}`}`;
@@ -104,6 +119,27 @@ export async function collect(api: string, body: string): Promise<void> {
   const headers = { 'content-type': 'application/json', 'dlog-topic': 'pods.{namespace}' };
   const answer = await fetch(`${api}/v1/logs`, { method: 'POST', headers, body });
   assert.equal(answer.status, 200, await answer.text());
+}
+
+/** The only pod of a StatefulSet in the namespace of OUTAGES. It has been ready, or has had no node, since `sinceMs`. */
+export function outagePod(workload: string, sinceMs: number, isReady: boolean) {
+  const since = new Date(sinceMs).toISOString();
+  const ready = {
+    phase: 'Running',
+    conditions: [{ type: 'Ready', status: 'True', lastTransitionTime: since }],
+    containerStatuses: [{ name: 'app', ready: true, state: { running: { startedAt: since } } }],
+  };
+  return {
+    metadata: {
+      namespace: OUTAGES.namespace,
+      name: `${workload}-0`,
+      uid: workload,
+      creationTimestamp: since,
+      ownerReferences: [{ controller: true, kind: 'StatefulSet', name: workload }],
+    },
+    spec: { containers: [{ name: 'app' }], ...(isReady && { nodeName: 'node-1' }) },
+    status: isReady ? ready : { phase: 'Pending' },
+  };
 }
 
 /** The arguments of dlog that bring a table up to date. */

@@ -1,12 +1,13 @@
 // Data keeps opening: today's logger starts on a data directory of each format, as a release wrote it (write-data.ts), and raises its
 // level. It must serve what that release served, also after a restart, and so must the last release after a rollback.
 import assert from 'node:assert/strict';
-import { globSync } from 'node:fs';
+import { existsSync, globSync } from 'node:fs';
 import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import { before, describe, it, type TestContext, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { Readiness } from '../../src/events/readiness.ts';
 import { FORMAT_MAX } from '../../src/log/index.ts';
 import { INDEX_VERSION, readBlock, TIMES_VERSION } from '../../src/search/blocks/block.ts';
 import { runCli } from '../support/cli.ts';
@@ -26,13 +27,17 @@ import {
   bucketUrlOf,
   type Contents,
   collect,
+  contentsOf,
   exportOf,
   FIRST_BATCH,
   formatOf,
   LEAK,
   NAMESPACES_FORMAT,
   ORDER_BATCH,
+  OUTAGES,
+  outagePod,
   PODS_FORMAT,
+  SPILL,
   settingsOf,
   unpack,
   upload,
@@ -138,14 +143,63 @@ async function unpacked(
 }
 
 /** The release's erasure counts as complete, and today's export has neither undone nor widened it. */
-async function assertStaysErased({ api }: LoggerProcess, table: string): Promise<void> {
+async function assertStaysErased({ api }: LoggerProcess, table: string, written: Contents): Promise<void> {
   const topic = `pods.${LEAK.namespace}`;
   const erasure = await eventually('no copy is pending', async () => {
     const state = await (await fetch(`${api}/api/v1/erasure`)).json();
     return state.pending.length === 0 && state;
   });
-  assert.deepEqual([erasure.topic, erasure.below, erasure.remaining], [topic, [1], []]);
+  const last = hasSpill(written) ? { erasesLines: true } : { topic, below: [1] };
+  assert.partialDeepStrictEqual(erasure, last);
+  assert.deepEqual([erasure.below, erasure.remaining], [last.below ?? [], []]);
   assert.deepEqual(await valuesIn(table, topic), [LEAK.kept]);
+}
+
+const hasSpill = (written: Contents): boolean =>
+  `/topics/pods.${SPILL.namespace}/log?limit=100000` in written;
+
+async function valuesAt(api: string, path: string): Promise<string[]> {
+  const { status, rows } = (await contentsOf(api, [path]))[path];
+  assert.equal(status, 200, path);
+  return rows.flatMap(({ value }) => value ?? []);
+}
+
+/** The overwritten lines are so in the log, in searches and in the table, and their neighbours are unchanged. */
+async function assertLinesStayErased({ api }: LoggerProcess, table: string): Promise<void> {
+  const topic = `pods.${SPILL.namespace}`;
+  const kept = SPILL.lines.filter((line) => !line.includes(SPILL.secret));
+  const lines = SPILL.lines.map((line) => (kept.includes(line) ? line : '[erased]'));
+  assert.deepEqual(await valuesAt(api, `/topics/${topic}/log?offset=0`), lines);
+  assert.deepEqual(await valuesAt(api, `/search?topic=${topic}&order=oldest&q=login+OR+retry`), kept);
+  assert.deepEqual(await valuesAt(api, `/search?topic=*&q=${SPILL.secret}`), []);
+  assert.deepEqual(await valuesIn(table, topic), kept);
+}
+
+/** The states `down` and `up` decide the list of trouble, and today's watcher continues from the release's saved outages. */
+async function assertOutages({ api }: LoggerProcess, directory: string): Promise<void> {
+  const { endMs, saved } = JSON.parse(await readFile(join(directory, 'outages.json'), 'utf8'));
+  const topic = `pods.${OUTAGES.namespace}`;
+  const until = new Date(endMs).toISOString();
+  const { trouble } = await (
+    await fetch(`${api}/api/v1/search/trouble?topic=${topic}&until=${until}`)
+  ).json();
+  assert.deepEqual(
+    trouble.map(({ workload, problem }) => `${workload} ${problem}`),
+    [`${OUTAGES.down} has no ready pod`],
+  );
+  assert.deepEqual(await valuesAt(api, `/search?topic=${topic}`), []);
+  const states = await valuesAt(api, `/search?topic=${topic}&order=oldest&podStates=true`);
+  assert.deepEqual(
+    states.map((line) => JSON.parse(line).pod_state),
+    ['down', 'down', 'up'],
+  );
+  const readiness = new Readiness();
+  readiness.restore(saved);
+  readiness.notePod({ type: 'MODIFIED', object: outagePod(OUTAGES.down, endMs, true) }, endMs);
+  assert.deepEqual(
+    readiness.takeDue(endMs + 60_000).map(({ pod, status }) => `${pod.owner.name} ${status.state}`),
+    [`${OUTAGES.down} up`],
+  );
 }
 
 /** A search leaves a file for each block that it has fetched. Blocks of another version are not read. */
@@ -174,11 +228,12 @@ for (const archive of ARCHIVES.filter((one) => formatOf(one) < BUCKET_FORMAT))
     await assertContinues(t, logger, written);
   });
 
-test('the archive of 0.11.0 has index blocks of parser revision 3', async (t) => {
-  const { logger } = await unpacked(t, '9-by-0.11.0', {}, HOUR_MS);
-  const revisions = globSync(`${logger.dataDir}/search/**/*.block`).map((path) => readBlock(path).revision);
-  assert.deepEqual(new Set(revisions), new Set([3]));
-});
+for (const [writer, revision] of Object.entries({ '0.11.0': 3, '0.12.0': 4 }))
+  test(`the archive of ${writer} has index blocks of parser revision ${revision}`, async (t) => {
+    const { logger } = await unpacked(t, `9-by-${writer}`, {}, HOUR_MS);
+    const revisions = globSync(`${logger.dataDir}/search/**/*.block`).map((path) => readBlock(path).revision);
+    assert.deepEqual(new Set(revisions), new Set([revision]));
+  });
 
 // The groups must stay, however long they have been idle. Without its jobs a logger opens no bucket, so no records are read.
 for (const archive of ARCHIVES.filter((one) => formatOf(one) >= JOBS_FORMAT))
@@ -264,7 +319,9 @@ describe('with its bucket', () => {
       );
       if (format >= PODS_FORMAT)
         await assertContinuesTable(logger, writtenUrl, join(directory, 'table'), written);
-      if (format >= NAMESPACES_FORMAT) await assertStaysErased(logger, join(directory, 'table'));
+      if (format >= NAMESPACES_FORMAT) await assertStaysErased(logger, join(directory, 'table'), written);
+      if (hasSpill(written)) await assertLinesStayErased(logger, join(directory, 'table'));
+      if (existsSync(join(directory, 'outages.json'))) await assertOutages(logger, directory);
     });
 
     it(`format ${archive} is restored from a copy of its backup`, async (t) => {
@@ -278,6 +335,7 @@ describe('with its bucket', () => {
       if (format >= NAMESPACES_FORMAT) assertUsedBucketIndex(logger, directory);
       if (format >= PODS_FORMAT)
         await assertContinuesTable(logger, url, join(directory, 'table'), written, { isRestored: true });
+      if (hasSpill(written)) await assertLinesStayErased(logger, join(directory, 'table'));
     });
   }
 });

@@ -1,5 +1,5 @@
 // `node test/compat/write-data.ts`: lets the last release write a data directory, a bucket and a table, and stores them in data/ with
-// what that release serves of them. Run it once for each release, and add the names that it prints to ARCHIVES. Stored archives never change.
+// what that release serves of them. Run it once for each release, and add the name that it prints to ARCHIVES. Stored archives never change.
 import assert from 'node:assert/strict';
 import { existsSync, globSync } from 'node:fs';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
@@ -30,17 +30,20 @@ import {
   FIRST_BATCH,
   LEAK,
   ORDER_BATCH,
+  OUTAGES,
+  outagePod,
   pack,
   RENAMED,
+  SPILL,
   settingsOf,
 } from './contents.ts';
 
 const MiB = 1024 * 1024;
 const DAY_MS = 24 * 3600 * 1000;
-/** The logger's day ends this long after the start, because the export merges only finished days. */
-const UNTIL_MIDNIGHT_MS = 180_000;
+/** The logger's day ends at this time of the real clock, because the export merges only finished days. */
+const MIDNIGHT_MS = Date.now() + 300_000;
 /** The data is old from the start, so the test does not change its result as the data ages. */
-const AGE_MS = 365 * DAY_MS + (Date.now() % DAY_MS) + UNTIL_MIDNIGHT_MS;
+const AGE_MS = 365 * DAY_MS + (MIDNIGHT_MS % DAY_MS);
 const ROUNDS = 7;
 const FILLER_BYTES = 400_000;
 const BUSY_ROUNDS = 26;
@@ -227,18 +230,52 @@ const FORMAT_8_PATHS = [
   '/search/values?topic=pods*&field=service&q=service_extracted:*',
 ];
 
-/** Namespaces beyond the 510th partition, an erasure, pods' lines that only the bucket and its index have, and a merged day. */
+function print(namespace: string, line: string): Promise<void> {
+  const nanos = BigInt(Date.now() - AGE_MS) * 1_000_000n;
+  const resource = { 'k8s.namespace.name': namespace };
+  return collect(logger.api, collectedRequest([{ line, nanos, resource }]));
+}
+
+/** The release's watcher finds two workloads without a ready pod, and one of them recovers. Its saved state goes into `outages.json`. */
+async function addOutages({ api }: LoggerProcess): Promise<void> {
+  const { Readiness } = await last.import('events/readiness.ts');
+  const { entriesFor } = await last.import('events/records.ts');
+  const { encodeRequests } = await last.import('shipping/otlp.ts');
+  const readiness = new Readiness();
+  const endMs = Date.now() - AGE_MS;
+  const ago = (minutes: number): number => endMs - minutes * 60_000;
+  const reports = [];
+  for (const name of [OUTAGES.down, OUTAGES.recovered])
+    readiness.notePod({ type: 'ADDED', object: outagePod(name, ago(20), false) }, ago(20));
+  for (const minutes of [20, 14, 13]) reports.push(...readiness.takeDue(ago(minutes)));
+  readiness.notePod({ type: 'MODIFIED', object: outagePod(OUTAGES.recovered, ago(5), true) }, ago(5));
+  reports.push(...readiness.takeDue(ago(4)));
+  assert.deepEqual(
+    reports.map(({ status }) => status.state),
+    ['down', 'down', 'up'],
+  );
+  const entries = reports.flatMap((report) => entriesFor(report, 'demo', String, endMs));
+  const [{ body }] = encodeRequests(entries, endMs);
+  const headers = {
+    'content-type': 'application/x-protobuf',
+    'content-encoding': 'zstd',
+    'dlog-topic': 'pods.{namespace}',
+  };
+  const answer = await fetch(`${api}/v1/logs`, { method: 'POST', headers, body });
+  assert.equal(answer.status, 200, await answer.text());
+  await writeFile(join(directory, 'outages.json'), JSON.stringify({ endMs, saved: readiness.saved }));
+}
+
+/** Namespaces beyond the 510th partition, both kinds of erasure, pods' lines that only the bucket and its index have, and a merged day. */
 async function addFormat9({ api }: LoggerProcess, table: string): Promise<void> {
   const topics = `${api}/api/v1/topics`;
-  const print = (namespace: string, line: string): Promise<void> => {
-    const nanos = BigInt(Date.now() - AGE_MS) * 1_000_000n;
-    return collect(api, collectedRequest([{ line, nanos, resource: { 'k8s.namespace.name': namespace } }]));
-  };
   const filesOfShop = () => globSync(`${table}/topic=pods.shop/**/*.parquet`).length;
   await call(`${topics}/wide`, 'PUT', { partitions: 510 });
   await appendAs(`${topics}/wide/log?partition=509`, 20, 0, ['in the last partition']);
   await call(`${topics}/wide`, 'PATCH', { settings: { 'retention.ms': -1 } });
   for (const line of [LEAK.erased, LEAK.kept]) await print(LEAK.namespace, line);
+  for (const line of SPILL.lines.slice(0, 2)) await print(SPILL.namespace, line);
+  await addOutages(logger);
   await exportTo(table);
   assert.equal(filesOfShop(), 2);
   await call(`${topics}/pods.${LEAK.namespace}/records?below=1`, 'DELETE');
@@ -247,7 +284,11 @@ async function addFormat9({ api }: LoggerProcess, table: string): Promise<void> 
     await appendAs(`${topics}/busy/log`, 21, round, ['x'.repeat(FILLER_BYTES)]);
     await sleep(200);
   }
-  await sleep(Math.max(0, UNTIL_MIDNIGHT_MS + SETTLE_MS - performance.now()));
+  // The earlier lines have left the volume's segments by now, and these have not.
+  for (const line of SPILL.lines.slice(2)) await print(SPILL.namespace, line);
+  await exportTo(table);
+  await dlog('erase', '--matching', SPILL.secret, '--table', table, '--yes', '--url', api);
+  await sleep(Math.max(0, MIDNIGHT_MS + SETTLE_MS - Date.now()));
   await eventually('the bucket has an index', async () =>
     (await s3.keys(bucketUrl)).some((key) => key.includes('/index/')),
   );
@@ -262,25 +303,25 @@ const FORMAT_9_PATHS = [
   `/topics/pods.${LEAK.namespace}/${ALL}`,
   `/topics/pods.${LEAK.namespace}/log?offset=0`,
   '/search/values?topic=pods*&field=message&q=password',
+  ...[SPILL, OUTAGES].map(({ namespace }) => `/topics/pods.${namespace}/${ALL}`),
+  `/search/values?topic=pods.${SPILL.namespace}&field=message`,
 ];
 
-/** Stops the logger, and stores an archive that is named after the log's format. */
+/** Stops the logger, and stores the archive. */
 async function store(paths: readonly string[]): Promise<void> {
   await sleep(SETTLE_MS);
-  const format = (await logger.status()).format.level;
   const contents = await contentsOf(logger.api, [`/${ALL}`, '/producers/1', '/topics', '/groups', ...paths]);
   await writeFile(join(directory, 'contents.json'), JSON.stringify(contents));
   await logger.terminate();
   await download(s3, bucketUrl, directory);
-  const folders = ['bucket', 'table'].filter((folder) => existsSync(join(directory, folder)));
-  pack(archiveOf(format), directory, [basename(logger.dataDir), 'contents.json', ...folders]);
-  console.log(archiveOf(format));
+  pack(archive, directory, [basename(logger.dataDir), 'contents.json', 'outages.json', 'bucket', 'table']);
+  console.log(archive);
 }
 
 const last = await lastRelease();
 const { version } = JSON.parse(await readFile(join(last.directory, 'package.json'), 'utf8'));
-const archiveOf = (format: number): string => `${format}-by-${version}`;
-const bucketUrl = bucketUrlOf(archiveOf(FORMAT_MAX));
+const archive = `${FORMAT_MAX}-by-${version}`;
+const bucketUrl = bucketUrlOf(archive);
 
 await using ends = new AsyncDisposableStack();
 const owner = { after: (end: () => Promise<void>) => ends.defer(end), diagnostic: console.log };
@@ -303,9 +344,7 @@ const directory = dirname(logger.dataDir);
 const table = join(directory, 'table');
 const log = `${logger.api}/api/v1/log`;
 
-// 0.11.0 raises the format only when a feature needs it, so its early stages have archives too. Of one format, the last stage stays.
 await appendAs(log, FIRST_BATCH.producer, 0, FIRST_BATCH.records);
-await store([]);
 await restart(1);
 for (let round = 0; round < ROUNDS; round++) {
   // A further epoch.
@@ -314,15 +353,22 @@ for (let round = 0; round < ROUNDS; round++) {
   await addFormat2(logger, round);
 }
 assert.ok(existsSync(firstSegment));
-const paths = ['/producers/2', ...FORMAT_2_PATHS];
-await store(paths);
 await restart(3);
 await addFormat4(logger);
-await store([...paths, ...FORMAT_4_PATHS]);
 await restart(FORMAT_MAX);
 await addFormat5(logger);
 await addFormat7(logger);
 await addFormat8(logger, table);
 await addFormat9(logger, table);
 await addFormat6(logger);
-await store([paths, FORMAT_4_PATHS, FORMAT_5_PATHS, FORMAT_7_PATHS, FORMAT_8_PATHS, FORMAT_9_PATHS].flat());
+await store(
+  [
+    '/producers/2',
+    FORMAT_2_PATHS,
+    FORMAT_4_PATHS,
+    FORMAT_5_PATHS,
+    FORMAT_7_PATHS,
+    FORMAT_8_PATHS,
+    FORMAT_9_PATHS,
+  ].flat(),
+);
