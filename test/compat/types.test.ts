@@ -56,7 +56,9 @@ test("the client's exports have the members of the last release, and take the sa
   assert.ok(checks.length > CLASSES.length);
   const imports = `import type * as Old from '${index}';\nimport type * as Now from '${join(TODAY.directory, INDEX)}';\n`;
   await writeFile(join(directory, 'checks.ts'), imports + PRELUDE + checks.join('\n'));
-  const settings = { extends: join(TODAY.directory, 'tsconfig.json'), include: ['*.ts'] };
+  // No import leads the compiler to the declarations that extend Node's types.
+  const include = ['*.ts', join(TODAY.directory, 'src/lib/*.d.ts')];
+  const settings = { extends: join(TODAY.directory, 'tsconfig.json'), include };
   await writeFile(join(directory, 'tsconfig.json'), JSON.stringify(settings));
   const tsc = join(TODAY.directory, 'node_modules/typescript/bin/tsc');
   await promisify(execFile)(process.execPath, [tsc, '--project', directory]).catch(({ stdout }) =>
