@@ -107,9 +107,8 @@ const SHAPES: Shapes = {
   confirmed: { claim, round: whole },
 };
 
-// The wire has the names that 0.11.0 expects during a rolling upgrade:
-// `cut` for `truncate`, `pair` for an epoch entry, `pairs` for a list of them, `producers`
-// for the size of a snapshot. Only these two functions know them.
+// The protocol has its own names for some messages and fields: `cut` for `truncate`, `pair` for an epoch entry, `pairs` for a list of
+// them, and `producers` for the size of a snapshot. Renaming them would break a rolling upgrade. Only these two functions know them.
 function toWire(message: Message): object {
   switch (message.type) {
     case 'truncate':
