@@ -53,11 +53,8 @@ export interface Command extends GroupCommand, PackCommand, BucketCommand {
   readonly renameDefault?: { readonly from: string; readonly to: string };
 }
 
-/**
- * The command that raises the level. On 0.11.0, every other command also deletes the consumer groups that have been idle for seven
- * days, but an upgrade must not. The group table skips a command with an invalid group id, so this one carries an empty id.
- */
-export const raiseTo = (level: number): Command => ({ format: level, deleteGroup: '' });
+/** The command that raises the level. Stored data: that of 0.12.0 also has an empty `deleteGroup`, which deletes no group. */
+export const raiseTo = (level: number): Command => ({ format: level });
 
 /** A level for each field of T, also inside lists and unions. The compiler reports a missing one. */
 type Levels<T> = [T] extends [readonly (infer Element)[]]
