@@ -93,7 +93,7 @@ spec:
           imagePullPolicy: IfNotPresent
           # From 1.15.3 on, a server refuses to start after seven days off. Older ones reject the setting, and a tag need not tell.
           # A server joins only the others: it stops trying at its first success, and would stay alone if it reached only itself.
-          # That is why it skips join.json, which names all servers, and is in the ConfigMap again after a rollback to 0.11.0.
+          # The ConfigMap no longer has join.json. Remove its case with the next change that restarts these pods anyway.
           command:
             - /bin/sh
             - -c
