@@ -28,7 +28,7 @@ export interface ValuesOptions extends TallyOptions {
 }
 
 export interface StatsOptions extends TallyOptions {
-  /** Counts only the records that were stored at this time or later. Needs loggers of 0.12.0. */
+  /** Counts only the records that were stored at this time or later. */
   readonly storedSince?: SearchTime | undefined;
   /** The fields to group by. */
   readonly by?: readonly string[] | undefined;

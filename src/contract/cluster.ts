@@ -345,17 +345,11 @@ export const BACKUP_MADE = object({
 });
 export interface BackupMade extends ValueOf<typeof BACKUP_MADE> {}
 
-export const ERASURE = object(
-  {
-    topic: { ...textOrNull, description: 'The topic of the last request; null if there was none' },
-    below: { type: 'array', items: count, description: 'By partition; empty if the topic did not exist' },
-    pending: { type: 'array', items: text, description: 'The copies that are being erased' },
-    remaining: { type: 'array', items: text, description: 'Why other copies cannot be reached' },
-    erasesLines: {
-      ...flag,
-      description: 'True if the last erasure overwrites lines. Missing if the leader cannot do that',
-    },
-  },
-  ['erasesLines'],
-);
+export const ERASURE = object({
+  topic: { ...textOrNull, description: 'The topic of the last request; null if there was none' },
+  below: { type: 'array', items: count, description: 'By partition; empty if the topic did not exist' },
+  pending: { type: 'array', items: text, description: 'The copies that are being erased' },
+  remaining: { type: 'array', items: text, description: 'Why other copies cannot be reached' },
+  erasesLines: { ...flag, description: 'True if the last erasure overwrites lines' },
+});
 export interface ErasureState extends ValueOf<typeof ERASURE> {}

@@ -4,7 +4,7 @@
 // The table shows only what is committed. It decides only while no earlier command can still change the group's offsets.
 import type { CommittedOffset, GroupCommand, GroupTable } from './table.ts';
 
-/** Half the time after which 0.11.0 forgets an idle group. */
+/** Half the time after which 0.11.0 forgot an idle group. See `restating`. */
 const RESTATE_AFTER_MS = 3.5 * 24 * 3600 * 1000;
 /** Each offset may have 4 KiB of metadata, and a command must fit into a batch. */
 const RESTATED_AT_ONCE = 32;
@@ -30,8 +30,8 @@ export class OffsetChanges {
   /**
    * Commands that repeat all offsets of a group that is used again after a long time.
    *
-   * Stored data: 0.11.0 drops a group from its table after seven idle days, also when it replays the log after a rollback. Its snapshots
-   * then lack the group, even after the upgrade. These commands give every replica the offsets that the leader has.
+   * Stored data: 0.11.0 dropped a group from its table after seven idle days. The snapshots of a replica that ran it may still lack a
+   * group that the others have. These commands give every replica the offsets that the leader has.
    */
   restating(group: string, logTimeMs: number): readonly GroupCommand[] {
     const idleMs = logTimeMs - (this.#table.idleSinceMs(group) ?? logTimeMs);

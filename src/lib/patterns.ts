@@ -15,8 +15,8 @@ export function expandedChars(pattern: string): number {
 }
 
 /**
- * True if the pattern may fold the case of a wide range. A logger of 0.11.0 takes milliseconds to compile each such range, and
- * matches no topic with such a pattern when it takes over a group.
+ * True if the pattern may fold the case of a wide range. A logger of 0.12.0 refuses such a pattern, and would match no topic with it
+ * when it takes over a group.
  */
 export const foldsWideRange = (pattern: string): boolean =>
   /\(\?\w*i/.test(pattern) && /\\x\{|[^ -~]/.test(pattern);

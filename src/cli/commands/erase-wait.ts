@@ -7,7 +7,6 @@ const POLL_MS = 500;
 /** For members that stop answering during the erasure, such as a pod that is deleted. */
 const RETURN_MS = 60_000;
 
-/** `erasesLines` is that of the last answer, which may be from another leader. */
 export async function finished(context: CommandContext, begun: ErasureState): Promise<ErasureState> {
   const { client, invocation, terminal } = context;
   let state = begun;

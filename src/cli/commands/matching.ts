@@ -150,7 +150,6 @@ async function topicsOf(
     // Prefixes, since such a topic comes and goes with its lines.
     return [...shared, ...names.map((name) => `${name}*`)];
   }
-  // Without `*`, a logger of 0.11.0 would search only the default topic.
   if (podNamespaces.length === 0 && ofPods.some(({ name }) => isRemoteTopic(name)))
     return behaviour.followsKubectl ? [ALL_PODS, REMOTE_TOPICS] : ['*'];
   if (isByNamespace) return [behaviour.followsKubectl ? ALL_PODS : '*'];

@@ -1,6 +1,6 @@
 // Stored data: the charts up to 0.11.0 could run the OpenTelemetry Collector, whose state may still be on this node. Its queued lines go
 // into our queue, and its positions become ours. Each step is saved together with what it has imported, so an interrupted import goes on
-// where it stopped. The Collector's files stay as they are, for a rollback. If they have changed at a later start, the Collector has run
+// where it stopped. The Collector's files stay as they are. If they have changed at a later start, the Collector has run
 // again, and the import is repeated.
 //
 // The Collector read the first 1,000 lines of each container with a second receiver too. The positions come from the receiver of all
