@@ -1,4 +1,5 @@
-// An open install of the last release is upgraded in both ways that the refusal names, and keeps its records. The steps run in order.
+// An open install of the last release stays open in an upgrade, is closed as the refusal describes, and keeps its records.
+// The steps run in order.
 import assert from 'node:assert/strict';
 import { after, before, describe } from 'node:test';
 import { eventually } from '../support/cluster.ts';
@@ -18,8 +19,10 @@ import {
 import { storySteps } from '../support/kube-story.ts';
 import { lastRelease } from '../support/releases.ts';
 import { manifests } from '../support/tools.ts';
+import { OPEN } from '../support/values.ts';
 
 const WAIT = ['--wait', '--timeout=5m'];
+const CLOSE = [...UPGRADE, '--set=secrets.generate=true'];
 const BOTH_WAYS = /`kubectl (--namespace \S+ delete statefulset [^`]+)`.* secrets\.generate=false/;
 
 describe('an open install of the last release', () => {
@@ -54,15 +57,15 @@ describe('an open install of the last release', () => {
 
   before(async () => {
     const released = await lastRelease();
-    const values = { image: await loadReleaseImage(released), producer: { rate: 5 } };
+    const values = { ...OPEN, image: await loadReleaseImage(released), producer: { rate: 5 } };
     stack = await Stack.install(values, { chart: released.chart });
     await assertGoesOn();
   });
   after(() => stack?.[Symbol.asyncDispose]());
 
-  step('is not changed by helm upgrade, which names both ways', async () => {
+  step('is not changed by an upgrade with generated Secrets, which names both ways', async () => {
     const before = await state();
-    const { message } = await stack.namespace.helm(UPGRADE).then(assert.fail, (error) => error);
+    const { message } = await stack.namespace.helm(CLOSE).then(assert.fail, (error) => error);
     assert.match(message, BOTH_WAYS);
     stop = BOTH_WAYS.exec(message)[1].split(' ');
     assert.equal(await state(), before);
@@ -82,8 +85,8 @@ describe('an open install of the last release', () => {
     assert.equal(await state(), before);
   });
 
-  step('stays open with secrets.generate=false', async () => {
-    await stack.namespace.helm([...UPGRADE, '--set=secrets.generate=false', ...WAIT]);
+  step('stays open in an upgrade that keeps its values', async () => {
+    await stack.namespace.helm([...UPGRADE, ...WAIT]);
     await assertGoesOn();
     assert.match(await readWithoutToken(), /Message: 1/);
   });
@@ -96,7 +99,7 @@ describe('an open install of the last release', () => {
 
   step('is closed by the command that the refusal names', async () => {
     await kubectl(...stop);
-    await stack.namespace.helm([...UPGRADE, ...WAIT]);
+    await stack.namespace.helm([...CLOSE, ...WAIT]);
     await stack.readTokens();
     await assertGoesOn();
     await assert.rejects(readWithoutToken(), /: 401: /);

@@ -1,4 +1,5 @@
-// An open install of the last release that has collected lines is switched to values-pods.yaml. The steps run in order and share that installation.
+// An open install of the last release that has collected lines into one topic is switched to the defaults of values-pods.yaml.
+// The steps run in order and share that installation.
 import assert from 'node:assert/strict';
 import { rm } from 'node:fs/promises';
 import { after, before, describe } from 'node:test';
@@ -19,6 +20,7 @@ import {
 import { storySteps } from '../support/kube-story.ts';
 import { lastRelease } from '../support/releases.ts';
 import { S3Server } from '../support/s3-server.ts';
+import { merged, type Values, withBareCollector } from '../support/values.ts';
 import { assertClosedDoors } from './pods/doors.ts';
 import { HOST_PATH, readerOf, scriptPod, tokenIn } from './pods/install.ts';
 import { storedBytes } from './pods/stores.ts';
@@ -48,6 +50,8 @@ describe('values-pods.yaml', () => {
   let noisy: Namespace;
   let s3: S3Server;
   let bucket = { url: '' };
+  /** The values that the upgrade keeps. */
+  let shared: Values;
   let reader: Awaited<ReturnType<typeof readerOf>>;
   const step = storySteps(() => stack.namespace.diagnose());
   const kubectl = (...args: string[]) => stack.namespace.kubectl(args);
@@ -63,20 +67,15 @@ describe('values-pods.yaml', () => {
     }
     [shop, noisy] = [await Namespace.create('shop'), await Namespace.create('noisy')];
     await shop.apply(scriptPod('old', `console.log('before the upgrade')`));
-    const values = {
-      image,
+    shared = {
       bucket,
       logger: { ...defaults.logger, extraEnv: [{ name: 'AWS_EC2_METADATA_DISABLED', value: 'true' }] },
       kafka: { enabled: true },
       producer: { ...defaults.producer, rate: 1 },
       consul: { ...defaults.consul, replicas: 1 },
-      collector: {
-        enabled: true,
-        builtin: true,
-        hostPath: HOST_PATH,
-        includeNamespaces: ['dlog-*', shop.name, noisy.name],
-      },
+      collector: { hostPath: HOST_PATH, includeNamespaces: ['dlog-*', shop.name, noisy.name] },
     };
+    const values = merged(shared, { ...withBareCollector(), image });
     stack = await Stack.install(values, {
       chart: released.chart,
       prepare: (logs) => logs.apply(BUCKET_SECRET),
@@ -100,8 +99,8 @@ describe('values-pods.yaml', () => {
       return text.includes('before the upgrade') || undefined;
     });
     const topics = [{ name: 'pods.*', settings: { 'budget.bytes': BUDGET } }];
-    const input = JSON.stringify({ image: defaults.image, logger: { topics } });
-    const values = ['--reset-then-reuse-values', `--values=${CHART}/values-pods.yaml`, '--values=-'];
+    const input = JSON.stringify(merged(shared, { image: defaults.image, logger: { topics } }));
+    const values = ['--reset-values', `--values=${CHART}/values-pods.yaml`, '--values=-'];
     const upgrade = () => stack.namespace.helm(['upgrade', RELEASE, CHART, ...values, '--wait'], { input });
     await assert.rejects(upgrade(), /To close the install, run `kubectl .* delete statefulset/);
     await kubectl('delete', '--cascade=foreground', stack.loggerSet, stack.consulSet);

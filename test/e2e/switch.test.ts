@@ -1,15 +1,14 @@
-// An install of the last release that runs the OpenTelemetry Collector is upgraded with a backlog, while a pod on each node prints numbered
-// lines. It then changes to a Collector of the user's, as the manual describes. The steps run in order and share that installation.
+// An install changes from the chart's collector to an OpenTelemetry Collector of the user's, as the manual describes.
+// The steps run in order and share that installation.
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { after, before, describe } from 'node:test';
 import { parseAllDocuments } from 'yaml';
-import { loadCollectorImage, loadReleaseImage } from '../support/kube-images.ts';
-import { assertAsPrinted, Lines } from '../support/kube-lines.ts';
+import { Namespace } from '../support/cluster.ts';
+import { loadCollectorImage } from '../support/kube-images.ts';
 import { installForPods } from '../support/kube-pods-install.ts';
-import { IMAGE, LOGGERS, NAME, RELEASE, type Stack, UPGRADE } from '../support/kube-stack.ts';
+import { NAME, type Stack } from '../support/kube-stack.ts';
 import { storySteps } from '../support/kube-story.ts';
-import { lastRelease } from '../support/releases.ts';
 import { readerOf, scriptPod } from './pods/install.ts';
 
 const { LAB } = process.env;
@@ -19,67 +18,25 @@ const OPTED_OUT = { annotations: { 'distributed-logger/collect': 'false' } };
 const WAIT = ['--wait', '--timeout=5m'];
 const RECIPE = 'docs/how-to/shippers/otel-collector';
 
-describe('an install with the OpenTelemetry Collector', () => {
+describe('an install that changes to the OpenTelemetry Collector', () => {
   const cleanup = new AsyncDisposableStack();
   let stack: Stack;
-  let lines: Lines;
-  let oldChart: string;
+  let shop: Namespace;
   const step = storySteps(() => stack.namespace.diagnose());
   const kubectl = (...args: string[]) => stack.namespace.kubectl(args);
 
   before(async () => {
-    const released = await lastRelease();
-    oldChart = released.chart;
-    const [image] = await Promise.all([loadReleaseImage(released), LAB && loadCollectorImage(LAB)]);
+    if (LAB) await loadCollectorImage(LAB);
     const values = {
-      image,
       producer: { enabled: false },
       logger: { minReadySeconds: 1 },
       consul: { replicas: 1 },
-      collector: { builtin: false },
     };
-    stack = await installForPods('values-pods.yaml', values, cleanup, { chart: oldChart });
-    lines = await Lines.start(stack, cleanup);
-    await lines.namespace.apply(
-      scriptPod('masked', PRINT_SECRET),
-      scriptPod('private', PRINT_SECRET, OPTED_OUT),
-    );
+    stack = await installForPods('values-pods.yaml', values, cleanup);
+    shop = cleanup.use(await Namespace.create('shop'));
+    await shop.apply(scriptPod('masked', PRINT_SECRET), scriptPod('private', PRINT_SECRET, OPTED_OUT));
   });
   after(() => cleanup.disposeAsync());
-
-  async function collectorImage(): Promise<string> {
-    await kubectl('rollout', 'status', `daemonset/${NAME}-collector`, '--timeout=5m');
-    return (await stack.namespace.get('daemonset', `${NAME}-collector`)).spec.template.spec.containers[0]
-      .image;
-  }
-
-  async function counted() {
-    await stack.rolledOut();
-    await stack.agreedLeader();
-    const counts = await lines.check();
-    console.log(JSON.stringify(counts));
-    assert.ok(counts.inOrder > 0);
-    return counts;
-  }
-
-  step('is not upgraded while its values ask for the Collector', async () => {
-    await assert.rejects(stack.namespace.helm(UPGRADE), /collector\.builtin/);
-    assert.match(await collectorImage(), /opentelemetry/);
-    assertAsPrinted(await counted());
-  });
-
-  step('loses no line in an upgrade with a backlog, not even of a deleted pod', async () => {
-    const [{ node }] = await stack.loggers();
-    await stack.namespace.helm(['upgrade', RELEASE, oldChart, '--reuse-values', '--set=logger.replicas=0']);
-    await kubectl('wait', '--for=delete', 'pod', `--selector=${LOGGERS}`, '--timeout=3m');
-    await lines.runJob(node);
-    await stack.namespace.helm([...UPGRADE, '--set=collector.builtin=true']);
-    assert.equal(await collectorImage(), IMAGE);
-    await stack.upgrade(['--set=logger.replicas=3', ...WAIT]);
-    const { lost, changed } = await counted();
-    assert.deepEqual({ lost, changed }, { lost: 0, changed: 0 });
-    assertAsPrinted(await counted());
-  });
 
   step('has stored no secret, and no line of a pod that has opted out', async () => {
     const reader = await readerOf(stack);
@@ -102,9 +59,9 @@ describe('an install with the OpenTelemetry Collector', () => {
     await kubectl('rollout', 'status', 'daemonset/otel-collector', '--timeout=3m');
 
     const print = `for (let n = 0; n < 50; n++) console.log('level=error n=' + n); setTimeout(() => {}, 1e6)`;
-    await lines.namespace.apply(scriptPod('own', print));
+    await shop.apply(scriptPod('own', print));
     const reader = await readerOf(stack);
-    const topic = `pods.${lines.namespace.name}`;
+    const topic = `pods.${shop.name}`;
     await reader.found(topic, 'pod:=own n:49');
     const rows = await reader.search(topic, 'pod:=own container:=app stream:stdout level:error');
     assert.deepEqual(

@@ -68,7 +68,9 @@ describe("the README's install of the last release", () => {
     const released = await lastRelease();
     const image = await loadReleaseImage(released);
     releasedImage = `${image.repository}:${image.tag}`;
-    const values = { image, logger: { minReadySeconds: 1 }, producer: { rate: 5 } };
+    // An install that has switched from the OpenTelemetry Collector still has this value.
+    const collector = { builtin: true };
+    const values = { image, collector, logger: { minReadySeconds: 1 }, producer: { rate: 5 } };
     stack = await installForPods('values-pods.yaml', values, cleanup, { chart: released.chart });
     lines = await Lines.start(stack, cleanup);
   });
