@@ -13,7 +13,6 @@ import {
   manifests,
   render,
   renderText,
-  runHelm,
 } from '../support/tools.ts';
 import { merged } from '../support/values.ts';
 
@@ -216,14 +215,11 @@ test('Prometheus scrapes it, and expects it only if it is enabled', async () => 
   }
 });
 
-test('alerts.distinctNames of 0.11.0 changes nothing, and the notes say so if it is false', async () => {
+test('alerts.distinctNames, which upgraded installs still have, changes nothing', async () => {
   const usual = argumentsOf(await rendered(PODS));
-  for (const distinctNames of [true, false]) {
+  for (const distinctNames of [true, false, null]) {
     const values = merged(ALERTS, { ...COLLECTED, alerts: { distinctNames } });
     assert.deepEqual(argumentsOf(await rendered(PODS, values)), usual);
-    const flags = Object.entries(values).map(([name, one]) => `--set-json=${name}=${JSON.stringify(one)}`);
-    const output = await runHelm(['install', NAME, chartDirectory, '--dry-run=client', ...flags]);
-    assert.equal(output.includes('alerts.distinctNames=false has no effect'), !distinctNames);
   }
 });
 

@@ -7,7 +7,7 @@ import { parse } from 'yaml';
 import type { Settings } from '../../src/shipping/settings.ts';
 import { adviceFor, MORE_THAN_CLASSES, ONLY_CLASSES } from '../support/excluded-lines.ts';
 import { get, onlyContainer } from '../support/manifests.ts';
-import { chartDirectory, conformityProblems, render, renderText, runHelm } from '../support/tools.ts';
+import { chartDirectory, conformityProblems, render, renderText } from '../support/tools.ts';
 import { merged, OPEN, type Values } from '../support/values.ts';
 
 const NAME = 'distributed-logger';
@@ -187,11 +187,8 @@ describe('values from an install with the OpenTelemetry Collector', () => {
   const withoutUser = { podSecurityContext: { runAsUser: null } };
 
   for (const [collector, message] of [
-    [{ builtin: false }, /collector\.builtin=false .* --set collector\.builtin=null/],
     [{ extraConfig }, /collector\.extraConfig .* docs\/how-to\/shippers\/otel-collector\.yaml/],
     [{ builtin: 'always', extraConfig }, /collector\.extraConfig=null/],
-    [mirrored, /collector\.image\.repository .* --set collector\.image=null/],
-    [{ builtin: true, image: { ...image, tag: '0.166.0' } }, /collector\.image\.tag selects/],
     [small, /memory is 200M, .* Raise the limit to 256Mi/],
     [withoutUser, /Set collector\.podSecurityContext\.runAsUser/],
   ] as const)
@@ -205,7 +202,8 @@ describe('values from an install with the OpenTelemetry Collector', () => {
   for (const values of [
     { collector: { builtin: true, image, extraConfig: {} } },
     { collector: { builtin: null, image: null, extraConfig: null } },
-    { collector: { image: { tag: '' } } },
+    { collector: { builtin: false, ...mirrored } },
+    { valuesRevision: 1 },
     { collector: { builtin: 'always', ...mirrored, ...small, ...withoutUser } },
     { collector: { resources: { limits: { memory: '256Mi' } } } },
     { collector: { ...withoutUser, hostPath: '' } },
@@ -220,19 +218,4 @@ describe('values from an install with the OpenTelemetry Collector', () => {
       const { command } = onlyContainer(get(objects, 'DaemonSet', `${NAME}-collector`).spec.template);
       assert.deepEqual(command, ['node', 'dist/collector/main.js']);
     });
-
-  it('are named in the notes if they have no effect', async () => {
-    const unusedIn = async (base: Values, collector: Values) => {
-      const settings = Object.entries(merged(base, { collector })).map(
-        ([name, value]) => `--set-json=${name}=${JSON.stringify(value)}`,
-      );
-      const output = await runHelm(['install', NAME, chartDirectory, '--dry-run=client', ...settings]);
-      const notes = output.split(/^NOTES:$/m)[1];
-      assert.doesNotMatch(notes, /\n{3}/);
-      return /You can remove (.*) from your values/.exec(notes)?.[1];
-    };
-    assert.equal(await unusedIn(pods, {}), undefined);
-    assert.equal(await unusedIn(pods, { builtin: 'always', ...mirrored }), 'collector.image');
-    assert.equal(await unusedIn(remote, { builtin: true, image }), 'collector.builtin and collector.image');
-  });
 });

@@ -185,7 +185,7 @@ test('the recovery token is found in every form of the acl block that Consul acc
   assert.doesNotMatch(command.join(' '), /\$[$(]/, 'Kubernetes would expand it');
 });
 
-test('a server reads the files that -config-dir would, in its order, except the join.json of a rollback to 0.11.0', async (t) => {
+test('a server reads the files that -config-dir would, in its order, except join.json', async (t) => {
   const { command, args, data, exec } = await podOf(t, { replicas: 1 });
   const config = join(data, '../config');
   mkdirSync(config);

@@ -324,13 +324,13 @@ describe('an upgrade of a running release', () => {
     runPods(name, '+++');
   }
   const TOO_OLD =
-    /runs distributed-logger 0\.\d+\.0, .* Upgrade to 0\.11\.0 first.* scale statefulset\/demo-distributed-logger --replicas=0/;
+    /runs distributed-logger 0\.\d+\.0, .* Upgrade to 0\.12\.0 first.* scale statefulset\/demo-distributed-logger --replicas=0/;
   const DIGEST = `sha256:${'a'.repeat(64)}`;
 
   for (const [chartVersion, tag] of [
-    ['0.10.0', '0.10.0'],
+    ['0.11.0', '0.11.0'],
     ['0.9.0', DIGEST],
-    ['0.11.0', `v0.10.0@${DIGEST}`],
+    ['0.12.0', `v0.11.0@${DIGEST}`],
   ])
     it(`refuses loggers of chart ${chartVersion} with the tag ${tag.slice(0, 12)}, until all have stopped`, async () => {
       await runVersion(chartVersion, tag);
@@ -345,16 +345,16 @@ describe('an upgrade of a running release', () => {
       assert.equal(loggers(await upgraded('logger.replicas=null')).replicas, 0);
     });
 
-  it('refuses an unfinished rollout to 0.11.0', async () => {
-    await runVersion('0.11.0', '0.11.0');
-    get(running, 'Pod', `${NAME}-0`).spec.containers[0].image = 'distributed-logger:0.10.0';
+  it('refuses an unfinished rollout to 0.12.0', async () => {
+    await runVersion('0.12.0', '0.12.0');
+    get(running, 'Pod', `${NAME}-0`).spec.containers[0].image = 'distributed-logger:0.11.0';
     await assert.rejects(upgraded(), TOO_OLD);
   });
 
   for (const [chartVersion, tag] of [
-    ['0.11.0', '0.11.0'],
-    ['0.11.0', '0.1.57'],
-    ['0.10.0', '0.11.0'],
+    ['0.12.0', '0.12.0'],
+    ['0.12.0', '0.1.57'],
+    ['0.11.0', '0.12.0'],
     ['main', 'main'],
   ])
     it(`accepts loggers of chart ${chartVersion} with the tag ${tag}`, async () => {
@@ -363,7 +363,7 @@ describe('an upgrade of a running release', () => {
     });
 
   it('accepts a repeated upgrade, a sidecar of any version, and old loggers of another release', async () => {
-    await runVersion('0.10.0', '0.10.0', 'other');
+    await runVersion('0.11.0', '0.11.0', 'other');
     const others = running;
     await install({ logger: { extraContainers: [{ name: 'proxy', image: 'proxy:0.3.0' }] } });
     runPods(NAME, '+++');

@@ -2,7 +2,7 @@
 // the collector must find its state. test/e2e/upgrade.test.ts runs the upgrade under load.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { find, get, onlyContainer } from '../support/manifests.ts';
+import { find, get } from '../support/manifests.ts';
 import { lastRelease } from '../support/releases.ts';
 import { chartDirectory, type Manifest, manifests, runHelm } from '../support/tools.ts';
 
@@ -54,6 +54,8 @@ describe('an upgrade from the last release', () => {
     REMOTE,
     [file('values-one-node.yaml')],
     [file('values-secure.yaml')],
+    ['--set=secrets.generate=false'],
+    [...PODS, '--set=collector.builtin=true'],
     [file('values.yaml')],
     [file('values.yaml'), ...PODS],
   ])
@@ -81,7 +83,7 @@ describe('an upgrade from the last release', () => {
         `${NAME}-consul`,
       ).spec.template;
     assert.deepEqual(await podOf(chartDirectory, PODS), await podOf(last, PODS));
-    const open = [file('values.yaml')];
+    const open = ['--set=secrets.generate=false'];
     assert.deepEqual(await podOf(chartDirectory, open), await podOf(last, open));
   });
 
@@ -96,26 +98,6 @@ describe('an upgrade from the last release', () => {
       const before = await collectorOf(last);
       assert.ok(find(before, 'DaemonSet', `${NAME}-collector`));
       assert.deepEqual(await collectorOf(chartDirectory), before);
-    });
-
-    it(`gives the state, the user and the Events position of a ${name} OpenTelemetry Collector to the built-in one`, async () => {
-      const before = await template(last, [...parameters, '--set=collector.builtin=false']);
-      const after = await template(chartDirectory, parameters);
-      assertReplaceable(before, after);
-      const podsOf = (kind: string, part: string) =>
-        [before, after].map((objects) => get(objects, kind, `${NAME}-${part}`).spec.template);
-      const [oldNode, node] = podsOf('DaemonSet', 'collector');
-      const [collector] = oldNode.spec.containers;
-      assert.match(collector.image, /^otel\//);
-      assert.deepEqual({ ...node.spec, containers: [] }, { ...oldNode.spec, containers: [] });
-      for (const field of ['name', 'ports', 'resources', 'securityContext', 'volumeMounts'])
-        assert.deepEqual(onlyContainer(node)[field], collector[field], field);
-
-      const [oldEvents, events] = podsOf('Deployment', 'events');
-      const watcher = oldEvents.spec.containers.find((one) => one.name === 'watcher');
-      assert.equal(onlyContainer(events).args.at(-1), watcher.args.at(-1));
-      // Helm would reset data that the chart renders.
-      assert.equal(get(after, 'ConfigMap', watcher.args.at(-1)).data, undefined);
     });
   }
 });

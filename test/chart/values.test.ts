@@ -239,7 +239,7 @@ describe('the values of the chart', () => {
     const values = parse(await readFile(`${chartDirectory}/values.yaml`, 'utf8')) as object;
     const schema = JSON.parse(await readFile(`${chartDirectory}/values.schema.json`, 'utf8')) as Schema;
     const definitions = (schema as { definitions: Record<string, Schema> }).definitions;
-    // `enabled` is for a chart that has this one among its dependencies. The others are in values files of 0.11.0.
+    // `enabled` is for a chart that has this one among its dependencies. Upgraded installs still have the others.
     const withoutDefault = [
       'enabled',
       'valuesRevision',

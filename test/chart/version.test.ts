@@ -67,7 +67,7 @@ describe('image.tag', () => {
 
   it('fails with the step if it names another version', async () => {
     for (const tag of [
-      '0.11.0',
+      '0.12.0',
       'v0.3.0',
       `0.11.0@${digest}`,
       `${major}.${minor}.99`,

@@ -25,7 +25,7 @@ async function setUp(t) {
   }
   const firing = async () =>
     (await alertmanager.active()).map(({ labels }) => `${labels.alertname} ${labels.workload}`).sort();
-  return { ...alertmanager, address, install, firing };
+  return { ...alertmanager, install, firing };
 }
 
 const crashing = (name: string) => new PodStory(name, Date.now()).exits(70, 1).exits(30, 1);
@@ -57,33 +57,4 @@ test("two installs neither share nor resolve each other's alerts", async (t) => 
     notified.slice(4).map(({ labels, status }) => `${labels.workload} ${status}`),
     ['cart resolved'],
   );
-});
-
-test('the alerts of 0.11.0 are replaced, except those that another install still sends', async (t) => {
-  const { install, firing, address } = await setUp(t);
-  async function sendAsBefore(alertname: string, workload: string): Promise<void> {
-    const names = { cluster: 'east', namespace: 'shop', workload };
-    const alert = {
-      labels: { alertname, ...names, kind: 'crash', severity: 'critical' },
-      annotations: { sender: SENDER },
-      startsAt: new Date(Date.now() - 600_000),
-      endsAt: new Date(Date.now() + 3_600_000),
-    };
-    const request = { method: 'POST', headers: { 'content-type': 'application/json' } };
-    assert.ok((await fetch(`${address}/api/v2/alerts`, { ...request, body: JSON.stringify([alert]) })).ok);
-  }
-  for (const workload of ['cart', 'over', 'theirs']) await sendAsBefore('WorkloadInTrouble', workload);
-  await sendAsBefore('WorkloadCrashing', 'web');
-  const { store, start } = await install();
-  await store([crashing('cart'), crashing('web')]);
-  const { rounds } = await start();
-  await rounds(TAKEOVER_LISTS - 1);
-  assert.equal((await firing()).length, 6);
-  await sendAsBefore('WorkloadInTrouble', 'theirs');
-  await rounds(2);
-  assert.deepEqual(await firing(), [
-    'WorkloadCrashing cart',
-    'WorkloadCrashing web',
-    'WorkloadInTrouble theirs',
-  ]);
 });

@@ -205,8 +205,7 @@ test('an outage of many workloads gives one Slack message for each severity, and
 test('a matching line gives one notification through a restart, and removing the search resolves it', async (t) => {
   const { store, args, notified, active } = await setUp(t);
   await store(new PodStory('pay', Date.now()).writes(600, 'card declined'));
-  // Commands for 0.11.0 have the second option.
-  args.push('--sender=one', '--distinct-names');
+  args.push('--sender=one');
   for (const _ of ['first', 'second']) {
     const sender = await startSender(t, [...args, '--search=name=Declined,query="card declined"']);
     await sender.rounds(ROUNDS.ending + 1);

@@ -263,7 +263,6 @@ const FAULTS: Faults = {
   ],
   'dlog erases the matches of an incomplete search': [FINDING, '!pages.isComplete', 'false', matching],
   'dlog erases no states of pods': [FINDING, 'podStates: true', 'podStates: false', matching],
-  'dlog trusts an old leader with lines': [MATCHING, 'state.erasesLines === undefined', 'false', matching],
   'dlog reads no erased line back': [MATCHING, 'readBack(context, lines,', 'readBack(context, [],', matching],
   'an erasure keeps the offset that it names': [COMMAND, 'through + 1', 'through', command],
   'an erasure does not ask': [COMMAND, '\n  if (effects.length > 0)', '\n  if (false)', command],

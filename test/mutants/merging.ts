@@ -79,12 +79,6 @@ const CHOOSING: Faults = {
     'false',
     merger,
   ],
-  'the raise lets idle groups expire on the last release': [
-    'src/log/format/commands.ts',
-    ", deleteGroup: '' }",
-    ' }',
-    { tests: ['test/integration/upgrade/raise.test.ts'] },
-  ],
   'a merged pack needs no format level': [
     'src/service/appends.ts',
     'proposeAtLevel(FORMAT_MIN, 1',

@@ -3,7 +3,6 @@ import { mutantsOf, unit } from './faults.ts';
 
 const ARCHIVER = 'src/search/indexer/archiver.ts';
 const BLOCK = 'src/search/blocks/block.ts';
-const ROLLBACK = 'src/search/indexer/rollback.ts';
 const versions = { tests: ['test/compat/revisions.test.ts'] };
 const rebuild = { tests: ['test/compat/rebuild.test.ts'] };
 
@@ -24,14 +23,6 @@ export const REVISION_MUTANTS = mutantsOf({
     BLOCK,
     'mayLack && found.pages === 0',
     'false',
-    versions,
-  ],
-  'the last release trusts a pair': [ROLLBACK, 'this.#fields[row] = OVERFLOW;', '', versions],
-  'the last release trusts a level': [ROLLBACK, 'this.#recognized[row] = OVERFLOW;', '', versions],
-  'a join loses the marks for the last release': [
-    'src/search/indexer/block-writer.ts',
-    'this.#rollback.addBlock(block, firstRow);',
-    '',
     versions,
   ],
   'an exception overrules the level before it': [

@@ -10,8 +10,7 @@ import { sharedConsul } from '../support/consul.ts';
 import { eventually } from '../support/eventually.ts';
 import { KubeObjects, pod } from '../support/kube-objects.ts';
 import { Loggers } from '../support/loggers.ts';
-import { lastRelease } from '../support/releases.ts';
-import { numbered, PodFiles, withoutReaderAll } from '../support/switching.ts';
+import { formerCollectorObjects, numbered, PodFiles, withoutReaderAll } from '../support/switching.ts';
 import { render } from '../support/tools.ts';
 import { withBareCollector } from '../support/values.ts';
 import { directoryOf } from './shipping.ts';
@@ -51,10 +50,8 @@ async function setUp(t) {
     linesOf,
     output: () => output,
     async start(which: 'builtin' | 'opentelemetry', { isCutOff = false, values = {}, ...place } = {}) {
-      const objects = await render({
-        values: withBareCollector({ builtin: which === 'builtin', ...values }),
-        chart: which === 'builtin' ? undefined : (await lastRelease()).chart,
-      });
+      const objects =
+        which === 'builtin' ? await render({ values: withBareCollector(values) }) : formerCollectorObjects();
       const onOutput = (text: string) => {
         output += text;
       };

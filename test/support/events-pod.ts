@@ -7,7 +7,7 @@ import { withBareCollector } from './values.ts';
 
 /** `api` is where the pod sends, and `values` are those of the chart's `collector`. Without `release`, it is today's pod. */
 export async function eventsPod({ directory, kubeConfig, api, values = {}, release = undefined }) {
-  const collector = { builtin: true, events: true, ...values };
+  const collector = { events: true, ...values };
   const KUBECONFIG = join(directory, 'kubeconfig');
   await writeFile(KUBECONFIG, kubeConfig);
   const objects = await render({ values: withBareCollector(collector), chart: release?.chart });

@@ -6,7 +6,7 @@ import { Coordinator } from '../../src/groups/coordinator.ts';
 import { type GroupCommand, GroupTable } from '../../src/groups/table.ts';
 import { type GroupErrorCode, GroupRefusal, type GroupTopic } from '../../src/groups/types.ts';
 
-/** 0.11.0 forgets a group after this time without use. */
+/** A group that has been idle for this long may be evicted. */
 export const WEEK_MS = 7 * 24 * 3_600_000;
 
 interface Timer {

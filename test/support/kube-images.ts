@@ -20,7 +20,7 @@ export async function imageOf(part: 'consul'): Promise<string> {
   return `${repository}:${tag}`;
 }
 
-/** The lab has no registry, so it gets an OpenTelemetry Collector that is compiled here, under the name that the manual and the last release's chart use. */
+/** The lab has no registry, so it gets an OpenTelemetry Collector that is compiled here, under the name that the manual uses. */
 export async function loadCollectorImage(lab: string): Promise<void> {
   const program = await buildCollector();
   const directory = await mkdtemp(join(tmpdir(), 'distributed-logger-image-'));

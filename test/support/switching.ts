@@ -58,6 +58,12 @@ export class PodFiles {
 export const withoutReaderAll = (yaml: string): string =>
   yaml.replace('poll_interval: 500ms', 'poll_interval: 1h');
 
+/** The DaemonSet and the ConfigMap that the chart of 0.11.0 rendered with `collector.enabled=true` and `collector.builtin=false`. */
+export function formerCollectorObjects() {
+  const packed = readFileSync(new URL('../fixtures/switch/collector.json.br', import.meta.url));
+  return JSON.parse(brotliDecompressSync(packed).toString());
+}
+
 /** What test/fixtures/switch/record.ts has recorded, by path. */
 export function recordedNode(): Map<string, Buffer> {
   const packed = readFileSync(new URL('../fixtures/switch/node.json.br', import.meta.url));

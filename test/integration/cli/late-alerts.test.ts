@@ -143,18 +143,17 @@ test('lines that are stored just before a long outage of the loggers alert after
   assert.deepEqual(started(), ['before', 'cart']);
 });
 
-for (const code of ['invalid-request', 'bucket-unavailable'])
-  test(`recent lines alert and late ones do not repeat while the search for late lines gets ${code}`, async (t) => {
-    const { declines, minutes, faults, started } = await setUp(t);
-    await declines('cart', HOUR);
-    await minutes(6);
-    faults.code = code;
-    await declines('web', -5 * MINUTE);
-    assert.deepEqual(await minutes(3), ['cart', 'web']);
-    faults.code = null;
-    await minutes(1);
-    assert.deepEqual(started(), ['cart', 'web']);
-  });
+test('recent lines alert and late ones do not repeat while the search for late lines fails', async (t) => {
+  const { declines, minutes, faults, started } = await setUp(t);
+  await declines('cart', HOUR);
+  await minutes(6);
+  faults.code = 'bucket-unavailable';
+  await declines('web', -5 * MINUTE);
+  assert.deepEqual(await minutes(3), ['cart', 'web']);
+  faults.code = null;
+  await minutes(1);
+  assert.deepEqual(started(), ['cart', 'web']);
+});
 
 test('an alert quotes the first line of a long record, and the text that matches', async (t) => {
   const { store, minutes, firing } = await setUp(t, 1, 'declined OR code:4711 OR level:fatal');

@@ -12,6 +12,7 @@ import { Loggers } from '../../support/loggers.ts';
 import { lastRelease } from '../../support/releases.ts';
 
 const consul = sharedConsul();
+const AS_OLDER = { NODE_OPTIONS: `--import=${new URL('../../support/older-release.js', import.meta.url)}` };
 const NAMESPACES = Array.from({ length: 600 }, (_, at) => `team-${at}`);
 
 async function write({ api }: LoggerProcess, namespaces: readonly string[], text: string): Promise<void> {
@@ -40,7 +41,7 @@ async function fetched({ kafka }: LoggerProcess, topic: string, fetchOffset: num
 test('600 namespaces get their topics in an upgraded log, and keep their lines', async (t) => {
   const environment = { DLOG_SEGMENT_SIZE_BYTES: String(1024 * 1024) };
   const loggers = await Loggers.make(t, { consulUrls: consul().urls, kafka: true, environment });
-  for (const logger of loggers.all) logger.start((await lastRelease()).logger);
+  for (const logger of loggers.all) logger.start((await lastRelease()).logger, AS_OLDER);
   let leader = await loggers.inSync();
   await succeed(leader, 'PUT', '/topics/pods', { settings: { 'budget.bytes': '-1', 'otlp.format': 'line' } });
   assert.equal((await leader.status())?.format.level, FORMAT.pods);

@@ -60,7 +60,6 @@ test("after an erasure beside the last release and a rollback, each version's ex
   assert.equal(code, 0, errors);
   assert.deepEqual(await holders(filesIn(older.dataDir), SECRET), []);
 
-  // A leader of 0.11.0 retires the start of the erasure, which this version then reads.
   for (const [name, logger, main] of [
     ['rolled back', released.logger, released.dlog],
     ['upgraded again', undefined, undefined],

@@ -1,15 +1,11 @@
 // Rolling upgrades from the last release, and the rollback to it: both versions lead each other, and open each other's logs.
 import assert from 'node:assert/strict';
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { test } from 'node:test';
 import { LogClient } from '../../../src/client/index.ts';
-import { FORMAT, FORMAT_MIN } from '../../../src/log/index.ts';
+import { FORMAT_MIN } from '../../../src/log/index.ts';
 import { sharedConsul } from '../../support/consul.ts';
 import { eventually } from '../../support/eventually.ts';
 import { succeed, valuesAt } from '../../support/features.ts';
-import { WEEK_MS } from '../../support/groups.ts';
 import type { LoggerProcess } from '../../support/logger-process.ts';
 import { Loggers } from '../../support/loggers.ts';
 import { lastRelease } from '../../support/releases.ts';
@@ -50,7 +46,7 @@ test('an upgrade, a rollback and a second upgrade under load keep records, topic
     names.push(name);
   };
   await addTopic();
-  await allHaveLevel(loggers, FORMAT.packs);
+  await allHaveLevel(loggers, FORMAT_MIN);
 
   for (const program of [TODAY, PREVIOUS, TODAY]) {
     for (const logger of loggers.all) {
@@ -72,51 +68,5 @@ test('an upgrade, a rollback and a second upgrade under load keep records, topic
   }
   await producer.stop();
   await producer.check(loggers.apis);
-  for (const { lines } of loggers.all) assert.doesNotMatch(lines.join('\n'), /too-old|malformed|assumes/);
-});
-
-test('a log keeps its level while the last release leads, and its idle groups survive the raise on that release', async (t) => {
-  const clocks = await mkdtemp(join(tmpdir(), 'distributed-logger-clocks-'));
-  t.after(() => rm(clocks, { recursive: true }));
-  const loggers = await Loggers.make(t, {
-    consulUrls: consul().urls,
-    nodeArguments: ['--import', new URL('../../support/wrong-clock.js', import.meta.url).href],
-    environment: { TEST_CLOCKS: clocks },
-  });
-  const [upgraded, ...others] = loggers.all;
-  const setClocks = (ms: number) =>
-    Promise.all(loggers.all.map(({ id }) => writeFile(join(clocks, id), String(ms))));
-  await setClocks(-2 * WEEK_MS);
-  for (const logger of loggers.all) logger.start(PREVIOUS);
-  await succeed(await loggers.inSync(), 'POST', '/log', ['a', 'b']);
-  await using client = new LogClient({ target: loggers.apis });
-  for (const group of ['billing', 'shipping']) await client.setGroupOffset(group, loggers.cluster, 1);
-  await Promise.all(loggers.all.map((logger) => logger.terminate()));
-  await setClocks(0);
-
-  for (const logger of others) logger.start(PREVIOUS);
-  await succeed(await loggers.inSync(loggers.all.map(({ id }) => id)), 'POST', '/log', ['c']);
-  upgraded.start();
-  await valuesAt(upgraded, '/log?offset=0', 3);
-  await allHaveLevel(loggers, FORMAT.topics);
-  await lead(loggers, upgraded);
-  await allHaveLevel(loggers, FORMAT_MIN);
-  for (const logger of loggers.all) {
-    await lead(loggers, logger);
-    const ids = (await client.groups()).map(({ id }) => id);
-    assert.deepEqual(ids.sort(), ['billing', 'shipping'], logger.id);
-  }
-
-  // Any other command makes the last release forget both groups. The one that is used again returns there.
-  await lead(loggers, upgraded);
-  await client.createTopic('orders');
-  assert.equal((await client.groups()).length, 2);
-  await client.setGroupOffset('billing', 'orders', 0);
-  await lead(loggers, others[0]);
-  const topics = [
-    { topic: loggers.cluster, offset: 1 },
-    { topic: 'orders', offset: 0 },
-  ];
-  const groups = await client.groups();
-  assert.partialDeepStrictEqual([groups.length, groups], [1, [{ id: 'billing', topics }]]);
+  for (const { lines } of loggers.all) assert.doesNotMatch(lines.join('\n'), /too-old|malformed/);
 });

@@ -17,7 +17,7 @@ const consul = sharedConsul();
 const PREVIOUS = (await lastRelease()).logger;
 const AS_OLDER = { NODE_OPTIONS: `--import=${new URL('../../support/older-release.js', import.meta.url)}` };
 const STEP =
-  /Upgrade all loggers to 0\.11\.0 first, or stop all loggers and then start them with this version/;
+  /Upgrade all loggers to 0\.12\.0 first, or stop all loggers and then start them with this version/;
 
 const startOld = (logger: LoggerProcess): void => logger.start(PREVIOUS, AS_OLDER);
 
@@ -36,7 +36,7 @@ test('a rolling update of loggers that are too old stops at the first, and harms
   first.start();
 
   await eventually('it names both', async () =>
-    (await warningOf(first))?.match(/\(0\.10\.0\) and .*\(0\.10\.0\)/),
+    (await warningOf(first))?.match(/\(0\.11\.0\) and .*\(0\.11\.0\)/),
   );
   await eventually('it has tried to be elected for a while', async () =>
     (await first.status()).warnings.some(({ code }) => code === 'no-leader'),
@@ -46,7 +46,7 @@ test('a rolling update of loggers that are too old stops at the first, and harms
   assert.match(await readiness.text(), STEP);
   assert.match(first.lines.join('\n'), STEP);
   assert.match((await runCli(['health', '--url', first.api])).errors, STEP);
-  assert.equal((await first.status()).format.level, FORMAT.plain);
+  assert.equal((await first.status()).format.level, FORMAT.pods);
   assert.ok((await second.isReady()) && (await leader.isReady()));
 
   await first.terminate();
@@ -81,7 +81,7 @@ test('after a stop of all, a new majority works without the third member, and al
   const { epoch } = await leader.status();
 
   startOld(stray);
-  assert.match(await eventually('a warning', () => warningOf(leader)), /with logger-0 \(0\.10\.0\), because/);
+  assert.match(await eventually('a warning', () => warningOf(leader)), /with logger-0 \(0\.11\.0\), because/);
   await eventually('it says why', () => stray.lines.some((line) => line.includes('release-too-old')));
   await succeed(leader, 'POST', '/log', ['new']);
   const readiness = await Promise.all(loggers.all.map((logger) => logger.isReady()));

@@ -18,11 +18,10 @@ const row = (workload: string) => ({
   ...{ since: Date.now(), cause: 'no rates', query: `workload:=${workload}` },
 });
 const listOf = (rows, more = {}) => ({ rows, suspects: [], isCut: false, isWhole: true, ...more });
-/** An `install` of null gives an alert of 0.11.0. */
 function earlier(workload: string, { install = 'own', sender = 'me', minutesLeft = 59 } = {}) {
   const { labels, annotations } = workloadAlertOf(row(workload), { ...POLICY, sender }, Date.now());
   return {
-    labels: { ...labels, ...(install && { install }) },
+    labels: { ...labels, install },
     annotations,
     startsAt: new Date().toISOString(),
     endsAt: new Date(Date.now() + minutesLeft * 60_000).toISOString(),
@@ -145,14 +144,14 @@ test('the alerts of another install are neither continued nor ended', async () =
 });
 
 test('an alert that may be its own ends once new alerts have started, unless somebody still sends it', async () => {
-  let abandoned = [earlier('old', { install: null }), earlier('moved', { install: 'shop' })];
-  const foreign = earlier('foreign', { install: null, sender: 'other' });
+  let abandoned = [earlier('old', { install: 'shop' }), earlier('moved', { install: 'shop' })];
+  const foreign = earlier('foreign', { install: 'shop', sender: 'other' });
   let minutesLeft = 10;
   const alertmanager = alertmanagerWith({
     active: async () => [
       ...abandoned,
       foreign,
-      earlier('sent', { install: null, minutesLeft: ++minutesLeft }),
+      earlier('sent', { install: 'shop', minutesLeft: ++minutesLeft }),
     ],
   });
   const lists = { all: failure('timeout') };

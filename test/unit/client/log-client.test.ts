@@ -248,7 +248,7 @@ test('responses with invalid members are rejected', async (t) => {
   const offsets = await ScriptedLogger.start(t, [answer(200, { offset: '5' }), answer(200, { offset: 5 })]);
   assert.equal(await clientFor(t, offsets.url).offsetAt(1), 5);
   const kept = { first: 0, commit: 1, end: 1 };
-  const status = { id: 'a', version: '0.11.0', role: 'leader', epoch: 1, offsets: kept, members: [] };
+  const status = { id: 'a', version: '0.12.0', role: 'leader', epoch: 1, offsets: kept, members: [] };
   const logger = await ScriptedLogger.start(t);
   logger.status = { ...status, members: [null] };
   const asked = clientFor(t, logger.url).status();
@@ -258,18 +258,18 @@ test('responses with invalid members are rejected', async (t) => {
   assert.deepEqual(await asked, status);
 });
 
-test('the status of a logger before 0.11.0 is refused at once', async (t) => {
+test('the status of a logger before 0.12.0 is refused at once', async (t) => {
   const logger = await ScriptedLogger.start(t);
   const statusOf = (version: string) => {
     logger.status = { id: 'a', version, role: 'leader', epoch: 1 };
     return clientFor(t, logger.url).status();
   };
-  for (const version of ['0.2.0', '0.10.9'])
+  for (const version of ['0.2.0', '0.11.9'])
     await assert.rejects(statusOf(version), {
       code: 'version-too-old',
-      message: `a runs version ${version}, but this client needs 0.11.0 or later`,
+      message: `a runs version ${version}, but this client needs 0.12.0 or later`,
     });
-  for (const version of ['0.11.0', '0.12.0-rc.1', '0.100.0', '1.0.0'])
+  for (const version of ['0.12.0', '0.13.0-rc.1', '0.100.0', '1.0.0'])
     assert.equal((await statusOf(version)).version, version);
 });
 

@@ -224,7 +224,7 @@ test('the state of a topic that is no longer configured gives a warning', async 
 
 test('what is imported outlasts a divided request and a snapshot', (t) => {
   const store = storeIn(nodeOf(t).pathOf('state/node-1/builtin'), assert.fail);
-  const imported = { version: 7, requests: { pods: { index: 1, crc: 2 } }, copies: {} };
+  const imported = { version: 7, requests: { pods: { index: 1, crc: 2 } } };
   const address = { topic: 'pods', sender: 'node-1' };
   const request = { body: Buffer.from('lines'), plainBytes: 5, count: 1 };
   const queue = new Queue(store, assert.fail);

@@ -316,7 +316,7 @@ test('only new lines or a failure begin another erasure, which includes the earl
   assert.deepEqual(linesOf(erasure().topics, 'default-0'), [1, 4]);
   // As a leader of 0.11.0 ends the first step.
   await appends.command(noteErasure('progress', { id: erasure().id, below: 1, hasAppliedTombstones: true }));
-  assert.match((await eraser.state()).remaining.join(), /upgrade all loggers, and erase again/);
+  assert.match((await eraser.state()).remaining.join(), /0\.11\.0 has taken part .* erase again/);
   assert.equal(await begins({ lines: [] }), true);
   await finish();
   assert.partialDeepStrictEqual(await eraser.state(), { erasesLines: true });
@@ -348,11 +348,9 @@ test('above the limit, finished offsets are forgotten and unfinished ones are no
   assert.equal(rewrittenBy(erasure(), 'one-0'), first, 'a returning member must not use its old index');
 });
 
-test('a member that does not know lines is reported', async () => {
+test('a member that does not answer about an erasure of lines is reported', async () => {
   const call = async (_: string, kind: string) => (kind === 'has-erased' ? true : assert.fail());
-  const { eraser } = await linesLog({ members: ['self', 'old'], connected: ['old'], call });
+  const { eraser } = await linesLog({ members: ['self', 'silent'], connected: ['silent'], call });
   await eraser.beginLines(of([1]));
-  assert.deepEqual((await eraser.state()).remaining, [
-    'old does not answer, or must be upgraded to erase lines',
-  ]);
+  assert.deepEqual((await eraser.state()).remaining, ['silent does not answer']);
 });

@@ -44,7 +44,7 @@ describe('heartbeats', () => {
     });
   });
 
-  it('are exchanged with loggers of version 0.11.0', async (t) => {
+  it('are exchanged in the form that the last release knows', async (t) => {
     const header =
       '{"type":"beat","beat":{"promisedEpoch":5,"claim":{"epoch":5,"incarnation":"i"},"established":true},"echoMs":null}';
     const recorded = Buffer.from(`\0\0\0}\0\0\0q\0\0\0\0\x02\x90\xed\x10${header}`, 'latin1');

@@ -113,6 +113,14 @@ test('the raise and later commands keep groups that have been idle for weeks', a
   assert.deepEqual(log.tables.committed.groups.toJSON(), before);
 });
 
+test('a stored raise of 0.12.0, with its empty group id, counts as a raise and nothing else', async (t) => {
+  const { log, storage, write, oldCommand } = await leader(t, 8 * SEGMENT_BYTES);
+  await oldCommand({ format: FORMAT_MIN, deleteGroup: '' });
+  await storage.raiseFormat();
+  await write();
+  assert.deepEqual([log.tables.committed.format, log.end, log.headroomBytes], [FORMAT_MIN, 2, 0]);
+});
+
 test('a command that comes before the raise takes it along, so its wide numbers count', async (t) => {
   const { log, topics, oldCommand } = await leader(t);
   const numbers = log.tables.freeNumbers(510);
@@ -139,14 +147,24 @@ test('a command is refused, with nothing appended, if a member cannot read its l
   assert.equal(log.end, 0);
 });
 
-test('on a nearly full volume the raise waits and leaves the space to records, until there is room', async (t) => {
-  const { log, disk, storage, write } = await leader(t, 8 * SEGMENT_BYTES);
+test('on a nearly full volume the raise leaves the space to records', async (t) => {
+  const { log, storage, write } = await leader(t, 8 * SEGMENT_BYTES);
   while (log.sizeBytes < 6 * SEGMENT_BYTES) await write();
   await log.measureCapacity();
   await storage.raiseFormat();
-  assert.equal(log.format, FORMAT.plain);
+  assert.equal(log.tables.committed.format, FORMAT_MIN);
+  while (log.sizeBytes < 7 * SEGMENT_BYTES) await write();
+  assert.equal(log.full, false);
+});
+
+test('on a full volume the raise waits without failing, until there is room', async (t) => {
+  const { log, disk, storage, write } = await leader(t, 8 * SEGMENT_BYTES);
   await write();
-  disk.capacityBytes *= 2;
+  disk.capacityBytes = log.sizeBytes;
+  await log.measureCapacity();
+  await storage.raiseFormat();
+  assert.deepEqual([log.format, log.full], [FORMAT.plain, false]);
+  disk.capacityBytes = 8 * SEGMENT_BYTES;
   await log.measureCapacity();
   await storage.raiseFormat();
   assert.equal(log.tables.committed.format, FORMAT_MIN);

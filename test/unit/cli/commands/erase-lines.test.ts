@@ -20,7 +20,6 @@ import { appendTo } from '../../../support/service.ts';
 
 const IDLE = { topic: null, below: [], pending: [], remaining: [], erasesLines: false };
 const DONE = { ...IDLE, erasesLines: true };
-const OLD = { topic: 'pods.shop', below: [0], pending: [], remaining: [] };
 
 async function relayed(answer) {
   const headers = [...answer.headers].filter(([name]) => /^(log-|content-type)/.test(name));
@@ -317,16 +316,11 @@ test('a match in a topic without collected lines is refused, with the other ways
   assert.equal((await world.dlog([...MATCHING, '--topic', 'pods*'])).error, null);
 });
 
-test('neither an old leader nor a line that is still there gives success', async (t) => {
+test('neither a member that is down nor a line that is still there gives success', async (t) => {
   const world = await loggers(t);
   await sendLines(world.url, 'shop', ['user=4711']);
-  const notFound = await relayed(await fetch(`${world.url}/api/v1/no-such-route`));
   const usual = { states: [IDLE], begun: DONE, overwrites: true, change: undefined };
   for (const [given, code] of [
-    [{ states: [OLD] }, 'version-too-old'],
-    [{ change: (path) => (path.endsWith('/plan') ? notFound : null) }, 'version-too-old'],
-    [{ change: (path) => (path.endsWith('/lines') ? notFound : null) }, 'version-too-old'],
-    [{ states: [IDLE, OLD], begun: { ...DONE, pending: ['logger-1'] } }, 'version-too-old'],
     [{ begun: { ...DONE, remaining: ['logger-2 is down'] } }, 'copies-remain'],
     [{ overwrites: false }, 'copies-remain'],
   ]) {
