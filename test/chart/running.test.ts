@@ -317,10 +317,11 @@ describe('an upgrade of a running release', () => {
   /** Runs three loggers, as the chart of that version would with this image.tag. */
   async function runVersion(chartVersion: string, tag: string, release = RELEASE): Promise<void> {
     const name = `${release}-distributed-logger`;
-    await installLast({ image: { repository: 'registry.test:5000/logger', tag } }, release);
-    Object.assign(get(running, 'StatefulSet', name).metadata.labels, {
-      'app.kubernetes.io/version': chartVersion,
-    });
+    await installLast({}, release);
+    const { metadata, spec } = get(running, 'StatefulSet', name);
+    metadata.labels['app.kubernetes.io/version'] = chartVersion;
+    // The chart of the last release refuses the tag of another version.
+    spec.template.spec.containers[0].image = `registry.test:5000/logger${tag.startsWith('sha256:') ? '@' : ':'}${tag}`;
     runPods(name, '+++');
   }
   const TOO_OLD =
