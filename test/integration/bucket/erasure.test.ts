@@ -454,7 +454,7 @@ test("deletions are remembered through a rollback, and the last release's dlog e
   await restart();
   assert.match((await olderDlog('erase', 'gnoe')).errors, /no topic gnoe/);
   for (const topic of ['trimmed', 'gone', 'late']) {
-    const { output, errors } = await olderDlog('erase', topic);
+    const { output, errors } = await olderDlog('erase', topic, '--yes');
     assert.match(output, /^erased/, errors);
   }
   assert.deepEqual(await copiesOn(logger), []);
