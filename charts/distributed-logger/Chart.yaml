@@ -25,3 +25,7 @@ annotations:
   artifacthub.io/changes: |
     - kind: changed
       description: The default image is distributed-logger 0.13.0
+    - kind: changed
+      description: A cluster with empty volumes that finds a backup with its name waits, unless bucket.autoRestore is true or false
+    - kind: changed
+      description: A rolling upgrade needs loggers of 0.12.0. Upgrade older ones to 0.12.0 first, or stop them all

@@ -10,6 +10,8 @@ export interface Break {
   readonly lost: Readonly<Record<string, RegExp>>;
 }
 
-export const BREAKS: readonly Break[] = [];
+export const BREAKS: readonly Break[] = [
+  { note: 'waits for your choice', lost: { variables: /DLOG_AUTO_RESTORE is "true" by default/ } },
+];
 
 export const lostIn = (list: string): RegExp[] => BREAKS.flatMap(({ lost }) => lost[list] ?? []);
