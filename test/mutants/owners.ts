@@ -62,7 +62,7 @@ export const OWNER_MUTANTS = {
   ...withoutEach('search/thread/engine.ts', 'search/thread/scheduler', ['${output.kind}', '${query}']),
   ...without('search/thread/scheduler.ts', 'search/thread/scheduler', '[caller, question]', ['caller']),
   ...withoutEach('search/records/needle-search.ts', 'search/twins', ['${isStored}']),
-  ...withoutEach('search/fields/zones.ts', 'search/twins', ['${zone}', '${step}']),
+  ...withoutEach('search/fields/zones.ts', 'search/twins', ['${zone}', '${Math.floor(ms / STEP_MS)}']),
   ...withoutEach('search/trouble/masks.ts', 'search/twins', [
     '${this.#numberOf(filter.block.head)}',
     '${name}',

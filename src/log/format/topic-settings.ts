@@ -145,7 +145,7 @@ const TIME_ZONE: Values = {
   parse(text) {
     if (text === '') return text;
     try {
-      new Temporal.ZonedDateTime(0n, text);
+      new Intl.DateTimeFormat('en', { timeZone: text }).format(0);
       return /^UTC$|\/|^[+-]/.test(text) ? text : null;
     } catch {
       return null;

@@ -35,6 +35,7 @@ export const ANY_ZONE = SPELLINGS.join('|');
 export const ZONE = String.raw`(?: ?(?<zone>${ANY_ZONE})(?!\w))?`;
 
 const MINUTE_MS = 60_000;
+const DAY_MS = 86_400_000;
 /** Zones change their offset only at a multiple of this. */
 const STEP_MS = 15 * MINUTE_MS;
 const REMEMBERED_MAX = 1000;
@@ -48,13 +49,19 @@ function offsetOf(text: string): number | null {
   return (sign === '-' ? -1 : 1) * (60 * Number(hours) + Number(minutes)) * MINUTE_MS;
 }
 
-/** By zone and step of its clocks. Null for an unknown zone. */
-const offsets = new Map<string, number | null>();
+function remembered<Value>(cache: Map<string, Value>, key: string, make: () => Value): Value {
+  if (cache.size >= REMEMBERED_MAX) cache.clear();
+  if (!cache.has(key)) cache.set(structuredClone(key), make());
+  return cache.get(key) as Value;
+}
 
-function namedOffsetOf(wallMs: number, zone: string): number | null {
+const formats = new Map<string, Intl.DateTimeFormat | null>();
+const offsets = new Map<string, number>();
+
+/** Not Temporal, which lacks some names that topics may have as `search.timezone`, such as SystemV/EST5EDT. */
+function formatOf(timeZone: string): Intl.DateTimeFormat | null {
   try {
-    const wall = Temporal.Instant.fromEpochMilliseconds(wallMs).toZonedDateTimeISO('UTC').toPlainDateTime();
-    return wallMs - wall.toZonedDateTime(zone, { disambiguation: 'earlier' }).epochMilliseconds;
+    return new Intl.DateTimeFormat('en', { timeZone, timeZoneName: 'longOffset' });
   } catch {
     return null;
   }
@@ -64,12 +71,14 @@ function namedOffsetOf(wallMs: number, zone: string): number | null {
 export function zonedMs(wallMs: number, zone: string): number | null {
   const fixedMs = offsetOf(zone);
   if (fixedMs !== null) return wallMs - fixedMs;
-  if (!zone.includes('/')) return null;
-  const step = Math.floor(wallMs / STEP_MS);
-  const key = `${zone} ${step}`;
-  if (offsets.size >= REMEMBERED_MAX) offsets.clear();
-  // The key is copied, because a part of a line would keep the whole line in memory.
-  if (!offsets.has(key)) offsets.set(structuredClone(key), namedOffsetOf(step * STEP_MS, zone));
-  const offsetMs = offsets.get(key) ?? null;
-  return offsetMs === null ? null : wallMs - offsetMs;
+  const format = zone.includes('/') ? remembered(formats, zone, () => formatOf(zone)) : null;
+  if (format === null || Number.isNaN(wallMs)) return null;
+  const offsetAt = (ms: number): number =>
+    remembered(
+      offsets,
+      `${zone} ${Math.floor(ms / STEP_MS)}`,
+      () => offsetOf(format.format(ms).split(' ').at(-1) ?? '') ?? 0,
+    );
+  const [beforeMs, afterMs] = [offsetAt(wallMs - DAY_MS), offsetAt(wallMs + DAY_MS)];
+  return wallMs - (offsetAt(wallMs - beforeMs) === beforeMs ? beforeMs : afterMs);
 }
