@@ -10,6 +10,7 @@ const TERMINATION_MS = 30_000;
 interface HandoverParts extends Pick<Policy, 'settings' | 'podName'> {
   readonly files: Pick<Files, 'stat'>;
   readonly pods: Pick<Pods, 'createdMs'> | null;
+  readonly mayHaveLostState?: boolean;
   readonly dateMs: () => number;
 }
 
@@ -46,10 +47,11 @@ export class Handover {
 
   /** The time of day after which no earlier collector has read a line. Without that collector's log, it errs towards an earlier time. */
   get sinceMs(): number {
-    const { pods, settings, podName } = this.#parts;
-    return (
-      this.#stoppedMs ?? (pods?.createdMs(settings.namespace, podName) ?? this.#startedMs) - TERMINATION_MS
-    );
+    if (this.#stoppedMs !== undefined) return this.#stoppedMs;
+    const { pods, settings, podName, mayHaveLostState } = this.#parts;
+    // Collection begins with this pod, so what was deleted before is no loss.
+    if (!mayHaveLostState) return Infinity;
+    return (pods?.createdMs(settings.namespace, podName) ?? this.#startedMs) - TERMINATION_MS;
   }
 
   /** Whether a log has lines that no earlier collector has read. Undefined unless a collector without positions found it at its start. */

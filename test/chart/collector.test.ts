@@ -101,6 +101,15 @@ describe('the collector in the chart', () => {
     );
   });
 
+  it('tells only a collector without state which rollout has created it', async () => {
+    const sourceWith = async (collector) =>
+      podOf(await collected({ collector })).spec.containers[0].env.find(
+        ({ name }) => name === 'POD_GENERATION',
+      )?.valueFrom.fieldRef.fieldPath;
+    assert.equal(await sourceWith({ hostPath: '' }), "metadata.labels['pod-template-generation']");
+    assert.equal(await sourceWith({}), undefined);
+  });
+
   it('writes to no directory of the node without a hostPath, and keeps a named PriorityClass', async () => {
     const objects = await collected({ collector: { hostPath: '', priority: 5, priorityClassName: 'mine' } });
     const { volumes, priorityClassName } = podOf(objects).spec;

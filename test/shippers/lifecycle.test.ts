@@ -115,8 +115,8 @@ describe('the collector’s process', { concurrency: 2 }, () => {
     assert.deepEqual(node.texts, ['first', 'of job']);
   });
 
-  test('without state, stores a notice for a Job that came and went since its pod was created', async (t) => {
-    const node = await setUp(t);
+  test('without state, stores a notice for a Job that came and went since a rollout created its pod', async (t) => {
+    const node = await setUp(t, { POD_GENERATION: '2' });
     const minutesAgo = (minutes: number) => new Date(Date.now() - minutes * 60_000);
     node.api.put('pods', podOf('default/collector-x', { creationTimestamp: minutesAgo(10).toISOString() }));
     utimesSync(node.print('collected', 'shop_earlier_0a/app'), new Date(), minutesAgo(11));

@@ -17,14 +17,14 @@ class Node extends SimulatedNode {
   isApiDown = false;
   requests = 0;
 
-  constructor() {
+  constructor(parts = {}) {
     const current = { pods: new Pods() };
     const pods = {
       find: (directory) => current.pods.find(directory),
       absentMs: (directory, nowMs) => current.pods.absentMs(directory, nowMs),
       createdMs: (namespace, name) => current.pods.createdMs(namespace, name),
     };
-    super({ pods });
+    super({ pods, ...parts });
     this.current = current;
   }
 
@@ -67,7 +67,7 @@ class Node extends SimulatedNode {
   }
 }
 
-const running = () => new Node().start().run(1000);
+const running = (parts) => new Node(parts).start().run(1000);
 
 test('lines wait through an outage and a restart in it, visibly, and then get their labels or are left out', () => {
   const node = running();
@@ -176,7 +176,6 @@ test('a pod that was deleted before the first start is no loss, unless an outage
   outage.isApiDown = true;
   for (const node of [prompt, outage, restarted]) {
     node.print(pathOf('job'), ['unread']);
-    node.nowMs += 60_000;
     node.start().run(40_000).isApiDown = false;
     node.run(160_000);
   }
@@ -188,7 +187,7 @@ for (const keepsLog of [false, true]) {
   const rollout = `in a rollout without state, ${keepsLog ? 'with' : 'without'} the former collector's log`;
 
   test(`${rollout}, a Job that came and went gets one notice, and none of its lines are sent`, () => {
-    const node = running().replacePod({ keepsLog });
+    const node = running({ mayHaveLostState: !keepsLog }).replacePod({ keepsLog });
     node.print(pathOf('job'), ['unread']);
     // The node pulls the new image.
     node.nowMs += 300_000;
@@ -198,7 +197,7 @@ for (const keepsLog of [false, true]) {
   });
 
   test(`${rollout}, a notice is not repeated by a restart or by the next rollout`, () => {
-    const node = running().replacePod({ keepsLog });
+    const node = running({ mayHaveLostState: !keepsLog }).replacePod({ keepsLog });
     node.print(pathOf('job'), ['unread']);
     node.start().run(60_000).start().run(200_000);
     node.replacePod({ keepsLog }).start().run(200_000);
@@ -207,7 +206,7 @@ for (const keepsLog of [false, true]) {
   });
 
   test(`${rollout}, only a pod that has printed since gets a notice, without an amount`, () => {
-    const node = running();
+    const node = running({ mayHaveLostState: !keepsLog });
     for (const object of [node.create('done'), node.create('web'), node.create('secret', OUT)])
       node.watch(object);
     for (const name of ['done', 'web', 'secret']) node.print(pathOf(name), ['first']);
