@@ -9,10 +9,12 @@ import { fieldsOfSource } from '../fields/source.ts';
 const NAMES_MAX = 5000;
 
 export class FieldNames {
-  readonly all: Set<string>;
+  readonly all = new Set<string>();
 
-  constructor(known: Iterable<string> = []) {
-    this.all = new Set(known);
+  /** Call it last, because the newest names matter most if not all fit. */
+  withOlder(names: Iterable<string>): ReadonlySet<string> {
+    for (const name of names) if (this.all.size < NAMES_MAX) this.all.add(name);
+    return this.all;
   }
 
   #add(name: string): void {

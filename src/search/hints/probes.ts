@@ -55,7 +55,7 @@ class NameWitness implements Witness {
   constructor(known: Survey | undefined, partitions: readonly WalkParts[]) {
     // A witness does not see a block that has lines which the reader may not see.
     const mayHideBlocks = partitions.some(({ range }) => (range.readableSinceMs ?? 0) > 0);
-    this.names = mayHideBlocks || known?.names === null ? null : new FieldNames(known?.names);
+    this.names = mayHideBlocks || known?.names === null ? null : new FieldNames();
   }
 
   seeBlock(block: OpenBlock): void {
@@ -166,7 +166,7 @@ export class Probes {
       this.#surveys.set(field, { isFound: true, isWhole: false, names: null, ends: new Map() });
       return 'some';
     }
-    const names = witness.names?.all ?? null;
+    const names = witness.names?.withOlder(known?.names ?? []) ?? null;
     const isWhole = ending === 'done' && (known?.isWhole ?? true);
     // A walk that has stopped among unindexed records gets further once they are indexed.
     if (ending !== 'stopped') this.#surveys.set(field, { isFound: false, isWhole, names, ends: this.#ends });
@@ -200,7 +200,7 @@ export class Probes {
   async *fieldNames(): Steps<ReadonlySet<string>> {
     if (this.#names !== null) return this.#names;
     const known = this.#surveys.get(null);
-    const names = new FieldNames(known?.names ?? []);
+    const names = new FieldNames();
     const take = (entry: Entry): boolean => {
       names.addEntry(entry);
       return true;
@@ -215,8 +215,8 @@ export class Probes {
       () => false,
       BUDGETS.names,
     );
-    this.#surveys.set(null, { isFound: false, isWhole: false, names: names.all, ends: this.#ends });
-    this.#names = names.all;
-    return names.all;
+    this.#names = names.withOlder(known?.names ?? []);
+    this.#surveys.set(null, { isFound: false, isWhole: false, names: this.#names, ends: this.#ends });
+    return this.#names;
   }
 }

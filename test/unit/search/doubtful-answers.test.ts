@@ -276,6 +276,21 @@ describe('the cost of a hint', () => {
     assert.deepEqual(await hints(), [unknown('colour')]);
   });
 
+  it('new names are suggested, however many older ones are remembered', async () => {
+    using logger = loggerWith(LINES);
+    const [topic] = logger.scope.topics;
+    const hints = async () => (await ask(logger, 'done', stats({ by: ['colour'] }))).hints;
+    const wide = (line) =>
+      Object.fromEntries(Array.from({ length: 100 }, (_, at) => [`key_${line}_${at}`, 1]));
+    append(
+      topic,
+      Array.from({ length: 60 }, (_, line) => wide(line)),
+    );
+    assert.deepEqual(await hints(), [unknown('colour')]);
+    append(topic, [{ color: 'red' }]);
+    assert.deepEqual(await hints(), [unknown('colour', 'color')]);
+  });
+
   it('a search that has left out old records stays uncertain, until the index covers them', async () => {
     const recent = Array.from({ length: 600 }, () => ({ msg: 'done', pad: 'x'.repeat(5000) }));
     using logger = loggerWith(recent, { sizes: { blockBytes: 500_000, tailBytes: 1 } });
