@@ -184,8 +184,23 @@ export const intactBackup = (store: Store, key: string): Promise<Backup | null> 
   readBackup(store, key).catch((error: unknown) => (isDamage(error) ? null : Promise.reject(error)));
 
 /** The newest intact backup of each log that a new log of `cluster` could continue. Empty only if the bucket has no log of that name. */
-export const choicesIn = (stores: Stores, url: string, cluster: string): Promise<Found[]> =>
-  selectedIn(stores, url, (all) => choicesOf(cluster, all));
+export async function choicesIn(stores: Stores, url: string, cluster: string): Promise<Found[]> {
+  const all = await selectedIn(stores, url, (backups) => choicesOf(cluster, backups));
+  const choices: Found[] = [];
+  for (const found of all) if (!(await hasDescendant(stores(url), found.backup, all))) choices.push(found);
+  return choices;
+}
+
+/** Whether one of `others` descends from this backup through a log whose folder was deleted. That log's pin remains. */
+async function hasDescendant(store: Store, { key }: Backup, others: readonly Found[]): Promise<boolean> {
+  const folder = folderOf(key);
+  for (const { backup } of others) {
+    if (!Object.hasOwn(backup.sources, folder)) continue;
+    for (const holder of Object.keys(backup.sources))
+      if (holder !== folder && (await intactBackup(store, pinKey(folder, holder)))?.key === key) return true;
+  }
+  return false;
+}
 
 export const heirsIn = (stores: Stores, url: string, cluster: string): Promise<Found[]> =>
   selectedIn(stores, url, (all) => heirsOf(cluster, all));

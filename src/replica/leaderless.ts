@@ -12,7 +12,7 @@ export function whyLeaderless(s: State): string | null {
   if (s.leading || !s.seen || !leaderIsLost(s)) return null;
   const { value } = s.seen;
   const seed = seedOf(s);
-  if (!value && typeof seed === 'string') return waitsForSeed(seed);
+  if (!value && typeof seed === 'string' && lostMembers(s) !== null) return waitsForSeed(seed);
   if (value && !isPast(s, value)) return whyNoMajority(s, value.members);
   if (s.membersSeen.length === 0) return whyNoFirstStart(s);
   const waitsFor = byId(missing(s, s.lastAnswers)).map(

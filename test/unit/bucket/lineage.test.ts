@@ -58,6 +58,18 @@ test('a cluster continues the last of a line of restores, and no log of another 
   assert.deepEqual(await choices(bucket, 'new'), []);
 });
 
+test('a deleted folder in the line of restores needs no choice, unless the first log has saved since', async () => {
+  const bucket = new MemoryBucket();
+  const first = await logIn(bucket, [2000]);
+  const second = await logIn(bucket, [3000], { from: first.folder });
+  const third = await logIn(bucket, [4000], { from: second.folder });
+  for (const key of bucket.objects.keys())
+    if (key.startsWith(`${URL}/${second.folder}`)) bucket.objects.delete(key);
+  assert.deepEqual(await choices(bucket), newest(third));
+  await first.saveAt(5000);
+  assert.deepEqual(await choices(bucket), newest(first, third));
+});
+
 test('a restored log replaces its origin also if its clock is behind', async () => {
   const bucket = new MemoryBucket();
   const first = await logIn(bucket, [5000]);

@@ -1,6 +1,7 @@
 // A first start, by what the loggers have found in the bucket. test/integration/bucket covers the start with a backup.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { whyLeaderless } from '../../../src/replica/index.ts';
 import { Story } from './story.ts';
 
 const ALL = ['a', 'b', 'c'];
@@ -15,4 +16,18 @@ test('a log begins empty only once no connected logger expects a backup', () => 
   found = null;
   story.pass(5000);
   assert.ok(ALL.some((id) => story.state(id).leading?.phase === 'serving'));
+});
+
+test('a wiped logger names the members that it waits for, and not a backup that it does not need', () => {
+  const story = new Story(ALL);
+  story.start(...ALL);
+  story.pass(5000);
+  story.crash(...ALL);
+  for (const id of ['a', 'b']) story.wipe(id);
+  story.seeds = { a: () => 'a person must choose', b: () => 'a person must choose' };
+  story.start(...ALL);
+  story.pass(30_000);
+  story.loseRegister();
+  story.pass(30_000);
+  assert.match(whyLeaderless(story.state('a')), /register in Consul is missing.*whose volume is new/);
 });
