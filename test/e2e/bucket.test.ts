@@ -139,8 +139,11 @@ describe('a cluster with a bucket', { skip: S3_HOST === '' && 'S3_HOST is not se
 
       await runPrinted(startEmpty.replace('--set ', `--set bucket.url=${s3.newUrl()} --set `));
       await second.kubectl(['rollout', 'status', `statefulset/${NAME}`, '--timeout=180s']);
-      const first = await second.kubectl(['exec', `${NAME}-0`, '--', 'dlog', 'tail', '--from', 'earliest']);
-      assert.ok(first !== '' && !first.includes(rows[0].value), first.slice(0, 500));
+      const tail = ['exec', `${NAME}-0`, '--', 'dlog', 'tail', '--from', 'earliest', '--json'];
+      const first = await eventually('it has a record', RECOVERY_MS, async () =>
+        JSON.parse((await second.kubectl(tail)).split('\n')[0]),
+      );
+      assert.ok(first.offset === 0 && first.timestamp > rows.at(-1).timestamp, JSON.stringify(first));
       await second.helm(['uninstall', RELEASE]);
     },
   );
