@@ -11,10 +11,10 @@ const NAMES_MAX = 5000;
 export class FieldNames {
   readonly all = new Set<string>();
 
-  /** Call it last, because the newest names matter most if not all fit. */
-  withOlder(names: Iterable<string>): ReadonlySet<string> {
-    for (const name of names) if (this.all.size < NAMES_MAX) this.all.add(name);
-    return this.all;
+  /** Null if they may not all fit. Remembered names would then displace others that a new sample has. */
+  withOlder(names: ReadonlySet<string> | null | undefined): ReadonlySet<string> | null {
+    const all = names ? this.all.union(names) : this.all;
+    return all.size < NAMES_MAX ? all : null;
   }
 
   #add(name: string): void {

@@ -166,7 +166,7 @@ export class Probes {
       this.#surveys.set(field, { isFound: true, isWhole: false, names: null, ends: new Map() });
       return 'some';
     }
-    const names = witness.names?.withOlder(known?.names ?? []) ?? null;
+    const names = witness.names?.withOlder(known?.names) ?? null;
     const isWhole = ending === 'done' && (known?.isWhole ?? true);
     // A walk that has stopped among unindexed records gets further once they are indexed.
     if (ending !== 'stopped') this.#surveys.set(field, { isFound: false, isWhole, names, ends: this.#ends });
@@ -199,7 +199,16 @@ export class Probes {
   /** Those of the newest records. Empty if there are no records. */
   async *fieldNames(): Steps<ReadonlySet<string>> {
     if (this.#names !== null) return this.#names;
-    const known = this.#surveys.get(null);
+    const last = this.#surveys.get(null);
+    const known = last?.names ? last : undefined;
+    const sample = yield* this.#sampleNames(this.#partitionsAfter(known));
+    const names = sample.withOlder(known?.names);
+    this.#surveys.set(null, { isFound: false, isWhole: false, names, ends: this.#ends });
+    this.#names = names ?? (known ? yield* this.#sampleNames(this.#partitions) : sample).all;
+    return this.#names;
+  }
+
+  async *#sampleNames(partitions: readonly WalkParts[]): Steps<FieldNames> {
     const names = new FieldNames();
     const take = (entry: Entry): boolean => {
       names.addEntry(entry);
@@ -208,15 +217,7 @@ export class Probes {
     const takeRows = (block: OpenBlock, mask: Uint8Array): void => {
       if (names.addBlock(block)) mask.fill(NO);
     };
-    yield* this.#walk(
-      this.#partitionsAfter(known),
-      parseQuery(''),
-      { take, takeRows },
-      () => false,
-      BUDGETS.names,
-    );
-    this.#names = names.withOlder(known?.names ?? []);
-    this.#surveys.set(null, { isFound: false, isWhole: false, names: this.#names, ends: this.#ends });
-    return this.#names;
+    yield* this.#walk(partitions, parseQuery(''), { take, takeRows }, () => false, BUDGETS.names);
+    return names;
   }
 }
