@@ -5,7 +5,7 @@ import { registerKeyOf } from '../consul/index.ts';
 import { realClock } from '../lib/clock.ts';
 import { lostMembers, type Member, type State } from '../replica/index.ts';
 import type { Check } from './health/checks.ts';
-import type { Reached } from './restore.ts';
+import { BLOCKED_MS, type Reached } from './restore.ts';
 
 const LISTED_MAX = 3;
 const MINUTE_MS = 60_000;
@@ -33,6 +33,7 @@ export const choiceCheck = (
 ): Check => ({
   code: 'restore-blocked',
   runbook: 'restore.md',
+  afterMs: BLOCKED_MS,
   find() {
     const lost = choices().length === 0 ? null : lostMembers(state());
     if (lost === null) return null;

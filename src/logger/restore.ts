@@ -14,7 +14,7 @@ const SEED_POLL_MS = 2000;
 /** A cluster may wait for days, and each request costs money. */
 const CHOICE_POLL_MS = 20_000;
 /** A logger that joins a running cluster gets its log sooner, and needs no backup. */
-const BLOCKED_MS = 3000;
+export const BLOCKED_MS = 3000;
 /** While another log of this name is in the bucket, or the bucket has not answered. */
 const LOOK_AGAIN_MS = 5 * 60_000;
 

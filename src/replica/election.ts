@@ -198,8 +198,9 @@ function lose(s: State, { session }: Candidate, sessionInvalid: boolean): void {
 // Voting
 
 export function onPreVote(s: State, link: number, request: PreVote): void {
-  const uid = s.links.get(link)?.peer.uid ?? '';
-  const reason = voteOn(s, uid, request);
+  const asking = s.links.get(link);
+  if (asking && request.position.end > 0) asking.hasLog = true;
+  const reason = voteOn(s, asking?.peer.uid ?? '', request);
   if (reason === 'yes') s.yieldUntilMs = s.nowMs + s.config.timings.yieldMs;
   emit(s, { type: 'send', link, message: preVoteAnswer(s, request.attempt, reason) });
 }

@@ -26,7 +26,7 @@ const waitsForSeed = (reason: string): string => `the log may begin with a backu
 
 /** The known members if each has been replaced by a logger with a new volume, so none for a new cluster. Null if any may have a log. */
 export function lostMembers(s: State): readonly Member[] | null {
-  if (!s.seen || s.seen.session !== null) return null;
+  if (!s.seen || s.seen.session !== null || s.links.values().some(({ hasLog }) => hasLog)) return null;
   const isLost = ({ id, uid }: Member): boolean => here(s).some((one) => one.id === id && one.uid !== uid);
   return s.membersSeen.every(isLost) ? byId(s.membersSeen) : null;
 }
@@ -80,7 +80,9 @@ export function giveUp(s: State, { from, below }: OffsetRange): void {
 }
 
 function whyNoFirstStart(s: State): string | null {
-  const knowing = here(s).filter((member) => s.lastAnswers.get(identityOf(s, member))?.empty === false);
+  const knowing = here(s).filter(
+    (member) => s.lastAnswers.get(identityOf(s, member))?.empty === false || s.byUid.get(member.uid)?.hasLog,
+  );
   if (knowing.length > 0)
     return `the register in Consul is missing, and an earlier one is known to ${idsOf(knowing)}`;
   return whyFewConfigured(s);

@@ -59,6 +59,8 @@ export interface LogState {
 export interface Link {
   readonly link: number;
   readonly peer: Member;
+  /** Its pre-vote has shown a log. This only decides what an operator is told. */
+  hasLog?: boolean;
 }
 
 /** The leader with the highest claim that we know of, if it is another replica. */
