@@ -47,7 +47,10 @@ for (let level = 1; level < today.FORMAT_MIN; level += 1)
     };
     const stateOf = ({ tables }) => ({
       groups: tables.committed.groups.toJSON(),
-      topics: tables.committed.list(),
+      // 0.12.0 has this flag among the settings. The comparison of the snapshots covers it.
+      topics: tables.committed
+        .list()
+        .map(({ settings: { hasHadCreateTime: _, ...settings }, ...topic }) => ({ ...topic, settings })),
       ends: Array.from(tables.committed.places(), ({ number }) => tables.commitOf(number)),
     });
     for (const one of logs) one.noteCommit(one.end);
