@@ -23,13 +23,13 @@ const MANIFEST_HASH = /^[0-9a-f]{32}$/;
 export class Consent {
   readonly #pods: Pick<Pods, 'find' | 'absentMs'> | null;
   readonly #positions: ReadonlyMap<string, SavedPosition>;
-  readonly #handover: Pick<Handover, 'hasMissed'>;
+  readonly #handover: Pick<Handover, 'mayHaveMissed'>;
 
   /** Takes the positions at the start. */
   constructor(
     pods: Pick<Pods, 'find' | 'absentMs'> | null,
     positions: ReadonlyMap<string, SavedPosition>,
-    handover: Pick<Handover, 'hasMissed'>,
+    handover: Pick<Handover, 'mayHaveMissed'>,
   ) {
     this.#pods = pods;
     this.#positions = positions;
@@ -49,8 +49,8 @@ export class Consent {
     // The API may refuse a mirror pod for good, and the static pod may be part of the control plane.
     if (MANIFEST_HASH.test(uid)) return absentMs < ABSENT_WAIT_MS ? 'wait' : NO_ATTRIBUTES;
     // The pod was deleted before this collector started, so its watch will never report it.
-    const hasMissed = nowMs - foundMs < FIRST_ANSWER_MS ? this.#handover.hasMissed(key) : undefined;
-    if (hasMissed !== undefined) return hasMissed ? 'missed' : OPTED_OUT;
+    const mayHaveMissed = nowMs - foundMs < FIRST_ANSWER_MS ? this.#handover.mayHaveMissed(key) : undefined;
+    if (mayHaveMissed !== undefined) return mayHaveMissed ? 'missed' : OPTED_OUT;
     return absentMs < ABSENT_WAIT_MS ? 'wait' : 'unnamed';
   }
 }

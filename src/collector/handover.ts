@@ -45,18 +45,26 @@ export class Handover {
       this.#stoppedMs = Math.max(this.#stoppedMs ?? 0, modifiedMs);
   }
 
-  /** The time of day after which no earlier collector has read a line. Without that collector's log, it errs towards an earlier time. */
-  get sinceMs(): number {
-    if (this.#stoppedMs !== undefined) return this.#stoppedMs;
+  /** The times of day between which an earlier collector read its last line. Only that collector's log gives the exact one. */
+  get #stop(): { readonly earliestMs: number; readonly latestMs: number } {
     const { pods, settings, podName, mayHaveLostState } = this.#parts;
-    // Collection begins with this pod, so what was deleted before is no loss.
-    if (!mayHaveLostState) return Infinity;
-    return (pods?.createdMs(settings.namespace, podName) ?? this.#startedMs) - TERMINATION_MS;
+    // If collection begins with this pod, what was deleted before is no loss.
+    const exactMs = this.#stoppedMs ?? (mayHaveLostState ? undefined : Infinity);
+    if (exactMs !== undefined) return { earliestMs: exactMs, latestMs: exactMs };
+    const latestMs = pods?.createdMs(settings.namespace, podName) ?? this.#startedMs;
+    return { earliestMs: latestMs - TERMINATION_MS, latestMs };
   }
 
-  /** Whether a log has lines that no earlier collector has read. Undefined unless a collector without positions found it at its start. */
-  hasMissed(key: string): boolean | undefined {
+  /** Whether a log may have lines that no earlier collector has read. Undefined unless a collector without positions found it at its start. */
+  mayHaveMissed(key: string): boolean | undefined {
     const modifiedMs = this.#modifiedMs.get(key);
-    return modifiedMs === undefined ? undefined : modifiedMs > this.sinceMs;
+    return modifiedMs === undefined ? undefined : modifiedMs > this.#stop.earliestMs;
+  }
+
+  /** How many lines of such a log no earlier collector has read. */
+  missedOf(key: string, firstLineMs: number): 'all' | 'some' | 'perhaps none' {
+    const { latestMs } = this.#stop;
+    if (firstLineMs >= latestMs) return 'all';
+    return (this.#modifiedMs.get(key) ?? 0) >= latestMs ? 'some' : 'perhaps none';
   }
 }

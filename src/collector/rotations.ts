@@ -26,6 +26,8 @@ export interface Loss {
   readonly reason: LossReason;
   readonly message: string;
   readonly bytes: number | null;
+  /** True if an earlier collector may have sent all the lines. */
+  readonly isUncertain?: boolean;
 }
 
 /** Whole lines, or else a piece of a very long line, a run of zeros, or the torn last line of a file. */

@@ -145,7 +145,7 @@ export class Source implements Listener {
   onLoss(loss: Loss, time: Time): void {
     if (!this.isCollected) return;
     this.#policy.onLoss(this.names, loss);
-    this.#addText(STDERR, time, noticeOf(loss.message, loss.bytes));
+    this.#addText(STDERR, time, noticeOf(loss.message, loss.bytes, loss.isUncertain));
   }
 
   #addText(stream: Stream, { seconds, nanos }: Time, text: string): void {

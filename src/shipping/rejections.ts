@@ -21,8 +21,8 @@ const NOTICE_START = 'level=error source=distributed-logger-collector ';
 const STDERR = [encodeAttribute('log.iostream', 'stderr')];
 
 /** The text that stands in a container's log for what is missing there. `message` has no quotes. */
-export const noticeOf = (message: string, lostBytes: number | null): string =>
-  `${NOTICE_START}msg="Log lines were lost: ${message}"${lostBytes === null ? '' : ` lost_bytes=${lostBytes}`}`;
+export const noticeOf = (message: string, lostBytes: number | null, isUncertain = false): string =>
+  `${NOTICE_START}msg="Log lines ${isUncertain ? 'may have been' : 'were'} lost: ${message}"${lostBytes === null ? '' : ` lost_bytes=${lostBytes}`}`;
 
 export function sequelOf(request: Pick<Request, 'body'>, outcome: Outcome, nowMs: number): Sequel {
   if (outcome.kind === 'stored' && outcome.rejected === 0) return { requests: [], lostRecords: 0 };

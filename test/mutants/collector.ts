@@ -235,7 +235,7 @@ const FAULTS: Faults = {
   'collector pods: every start skips deleted pods silently': [COLLECTOR, 'saved.size === 0', 'true', consent],
   'collector pods: a start without positions skips deleted pods silently': [
     CONSENT,
-    "hasMissed ? 'missed' : OPTED_OUT",
+    "mayHaveMissed ? 'missed' : OPTED_OUT",
     'OPTED_OUT',
     consent,
   ],

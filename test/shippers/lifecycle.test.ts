@@ -63,6 +63,7 @@ async function setUp(t, environment = {}) {
     says: (pattern: RegExp) =>
       eventually(`it logs ${pattern}`, async () => pattern.test(state.output), WAIT_MS),
     readiness: async () => (await fetch(`http://127.0.0.1:${metricsPort}/readyz`)).status,
+    metrics: async () => (await fetch(`http://127.0.0.1:${metricsPort}/metrics`)).text(),
     async start() {
       node.print('first');
       collector.start();
@@ -121,12 +122,16 @@ describe('the collector’s process', { concurrency: 2 }, () => {
     node.api.put('pods', podOf('default/collector-x', { creationTimestamp: minutesAgo(10).toISOString() }));
     utimesSync(node.print('collected', 'shop_earlier_0a/app'), new Date(), minutesAgo(11));
     utimesSync(node.print('unread', 'shop_job_0a/app'), new Date(), minutesAgo(9));
+    const doubtful = node.print('', 'shop_last_0a/app');
+    writeFileSync(doubtful, Buffer.concat(written('collected', 'stdout', minutesAgo(10.2).toISOString())));
+    utimesSync(doubtful, new Date(), minutesAgo(10.2));
     await node.start();
-    await eventually('the notice arrives', async () => node.texts.length > 1, WAIT_MS);
+    await eventually('the notices arrive', async () => node.texts.length > 2, WAIT_MS);
     assert.match(
-      node.texts.join('\n'),
-      /^first\n.*Log lines were lost: the pod was deleted.* lost_bytes=\d+$/,
+      node.texts.toSorted().join('\n'),
+      /^first\n.*Log lines may have been lost: [^=]*\n.*Log lines were lost: the pod was deleted.* lost_bytes=\d+$/,
     );
+    assert.match(await node.metrics(), /losses_total\{reason="deleted"\} 1$/m);
     await node.says(/"pod":"job".*log lines were lost/);
     assert.doesNotMatch(node.output, /"pod":"earlier"/);
   });

@@ -30,7 +30,7 @@ const SETTINGS = {
 
 export const pathOf = (pod, namespace = 'shop', container = 'app') =>
   `/pods/${namespace}_${pod}_0a/${container}/0.log`;
-export const isNotice = (text) => text.includes('msg="Log lines were lost');
+export const isNotice = (text) => /msg="Log lines (were|may have been) lost/.test(text);
 
 /** Enough of protobuf for the short attributes of these tests. */
 export function attributeIn(resource, name) {

@@ -223,6 +223,20 @@ for (const keepsLog of [false, true]) {
   });
 }
 
+test("without the former collector's log, a notice claims only the loss that the times prove", () => {
+  const node = running({ mayHaveLostState: true });
+  for (const name of ['done', 'web']) {
+    node.watch(node.create(name));
+    node.print(pathOf(name), ['first']);
+  }
+  node.run(5000).present.clear();
+  node.replacePod().nowMs += 1000;
+  node.print(pathOf('web'), ['last']);
+  node.start().run(200_000);
+  assert.match(node.textsOf('done').join(), /^first,[^,]*"Log lines may have been lost: [^,]*"$/);
+  assert.match(node.textsOf('web').join(), /^first,[^,]*"Log lines were lost: [^,]*"$/);
+});
+
 test('a file that is given up before its pod is known gets its notice once it is', () => {
   const known = {};
   const pods = { find: (directory) => known[directory], absentMs: () => null };
