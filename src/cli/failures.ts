@@ -21,6 +21,7 @@ export type CliCode =
   | 'lines-dropped'
   | 'bucket-failed'
   | 'copies-remain'
+  | 'no-match'
   | 'version-too-old'
   | 'kafka-no-answer'
   | 'kafka-addresses'
@@ -93,6 +94,7 @@ export type ExitName = keyof typeof EXIT_CODES;
 const OWN: { readonly [Code in CliCode]?: ExitName } = {
   usage: 'usage',
   'not-confirmed': 'usage',
+  'no-match': 'usage',
   'not-in-time': 'unavailable',
   'bucket-failed': 'unavailable',
   'kafka-no-answer': 'unavailable',
@@ -208,6 +210,8 @@ export const HINTS: Readonly<Record<FailureCode, string>> = {
   'tls-failed':
     'use https:// for loggers with TLS and http:// for others; set the certificate authority with --ca-file FILE',
   'not-confirmed': 'add --yes to continue without confirmation',
+  'no-match':
+    'check the file, and check with dlog search that the query finds the lines with the secret; an earlier run may have erased them',
   'version-too-old': 'upgrade the loggers, or use the same version of dlog as the loggers',
   'not-healthy': 'dlog status shows the members; docs/how-to/monitor.md has a runbook for each alert',
   'no-such-member': 'dlog members lists them',

@@ -2,7 +2,7 @@
 
 import { ERASED_TEXT, type LineErasurePlan, type PartitionLines } from '../../contract/erasure.ts';
 import { counted } from '../numbers.ts';
-import type { Found, Sample } from './erase-search.ts';
+import type { FileLineCount, Found, Sample } from './erase-search.ts';
 import { backupEffectsOf, leaving, OUT_OF_REACH } from './erase-text.ts';
 
 const PODS_SHOWN = 5;
@@ -15,6 +15,22 @@ export const countsOf = (lines: readonly PartitionLines[]): { topic: string; lin
 
 export const sampleText = ({ time, topic, source, line = '' }: Sample): string =>
   `  ${new Date(time).toISOString()}  ${source || topic}  ${line}`.trimEnd();
+
+/** Neighbors with the same count share a row, as the lines of a key do. */
+export function byLineText(counts: readonly FileLineCount[]): string[] {
+  const rows: (FileLineCount & { last: number })[] = [];
+  for (const count of counts) {
+    const row = rows.at(-1);
+    if (row?.file === count.file && row.last === count.line - 1 && row.matches === count.matches)
+      row.last = count.line;
+    else rows.push({ ...count, last: count.line });
+  }
+  const hasSeveral = counts.some(({ file }) => file > 1);
+  return rows.map(({ file, line, last, matches }) => {
+    const lines = last === line ? `line ${line}` : `each of lines ${line}-${last}`;
+    return `  ${lines} of ${hasSeveral ? `file ${file}` : 'the file'}: ${counted(matches, 'match', 'matches')}`;
+  });
+}
 
 export function lineEffectsOf(lines: readonly PartitionLines[], plan: LineErasurePlan): string[] {
   const effects = countsOf(lines).map(

@@ -51,14 +51,18 @@ export function isErased({ value, headers }: ReadRecord): boolean {
   return message === ERASED_TEXT && isObject(resource) && hasOnly(text, KEPT_MEMBERS);
 }
 
+const textsOfHeaders = (headers: ReadRecord['headers']): string[] =>
+  headers.flatMap(({ key, value }) => [key, textOf(value)]);
+
+/** The text and the fields of a line, without the times that a logger has written. */
+export const textsOf = ({ value, headers }: ReadRecord): string[] => [
+  headers.length === 0 ? textOf(value).replace(TIME_MEMBERS, '') : textOf(value),
+  ...textsOfHeaders(headers.filter(({ key }) => !isOfSource(key))),
+];
+
 /** `source` if the secret is only in what an erasure keeps. Null if the record does not have it. */
 export function placeOfSecret(record: ReadRecord, contains: Contains): 'line' | 'source' | null {
-  const { key, value, headers } = record;
-  const affected = headers
-    .filter((header) => !TIME_HEADERS.includes(header.key))
-    .filter((header) => contains(header.key) || contains(textOf(header.value)));
-  const text = headers.length === 0 ? textOf(value).replace(TIME_MEMBERS, '') : textOf(value);
-  if (contains(text) || affected.some((header) => !isOfSource(header.key)))
-    return isErased(record) ? 'source' : 'line';
-  return contains(textOf(key)) || affected.length > 0 ? 'source' : null;
+  if (textsOf(record).some(contains)) return isErased(record) ? 'source' : 'line';
+  const ofSource = record.headers.filter(({ key }) => isOfSource(key) && !TIME_HEADERS.includes(key));
+  return [textOf(record.key), ...textsOfHeaders(ofSource)].some(contains) ? 'source' : null;
 }

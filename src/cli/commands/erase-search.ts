@@ -8,10 +8,12 @@ import { grouped } from '../../lib/text.ts';
 import { selects } from '../../security/index.ts';
 import { deadlineOf } from '../context.ts';
 import { CliError } from '../failures.ts';
+import { counted } from '../numbers.ts';
 import { countToEnd } from './counting.ts';
 import type { NewestLine } from './erase-read-back.ts';
-import { isErased, placeOfSecret } from './erase-records.ts';
-import type { Contains } from './erase-secret.ts';
+import { isErased, placeOfSecret, textsOf } from './erase-records.ts';
+import type { Secret } from './erase-secret.ts';
+import { ONLY_VALUES } from './erase-secret-file.ts';
 import type { SearchContext } from './matching.ts';
 import { SearchPages } from './search-pages.ts';
 
@@ -45,8 +47,20 @@ export interface Found {
   readonly hints: Map<string, SearchHint>;
   /** Lines that have the secret only in their source. */
   inSource: number;
-  /** Without a secret: erased lines that the query still finds, as by their source. */
-  stillFound: number;
+  /** The topics that were searched, and the names of those in which the query has found lines. */
+  readonly topics: readonly TopicInfo[];
+  readonly readTopics: Set<string | undefined>;
+  /** All lines that the query has found, and those of them that are already erased, which it can find by their source. */
+  read: number;
+  erased: number;
+  /** With a secret: how many of `lines` contain each of its lines. */
+  readonly byLine: FileLineCount[] | undefined;
+}
+
+export interface FileLineCount {
+  readonly file: number;
+  readonly line: number;
+  matches: number;
 }
 
 function tooMany(limit: keyof typeof LINE_ERASURE_LIMITS): CliError {
@@ -93,10 +107,14 @@ export async function topicsNow(context: SearchContext): Promise<readonly TopicI
   return await context.client.topics({ onPartial, signal: deadlineOf(context) });
 }
 
-export async function findLines(context: SearchContext, contains: Contains | undefined): Promise<Found> {
+export async function findLines(context: SearchContext, secret: Secret | undefined): Promise<Found> {
+  const { contains, containsValue } = secret ?? {};
   // Before the search and again after it, so that an offset is never given the id of another topic with that name.
   const topics = await topicsNow(context);
-  await requireReadable(context, topics);
+  const selected = topics.filter(
+    ({ name }) => name !== AUDIT_TOPIC && selects(context.matches.topics ?? [], name),
+  );
+  await requireReadable(context, selected);
   if (contains === undefined) await requireFew(context);
   const byName = new Map(topics.map((topic) => [topic.name, topic]));
   const found: Found = {
@@ -106,8 +124,13 @@ export async function findLines(context: SearchContext, contains: Contains | und
     pods: new Map(),
     hints: new Map(),
     inSource: 0,
-    stillFound: 0,
+    topics: selected,
+    readTopics: new Set(),
+    read: 0,
+    erased: 0,
+    byLine: secret?.lines.map(({ file, line }) => ({ file, line, matches: 0 })),
   };
+  let withValueOnly = 0;
   const pages = new SearchPages(context, context.invocation.timeoutMs);
   const wanted = { limit: Number.POSITIVE_INFINITY, linearizable: true, podStates: true, largePages: true };
   for await (const { records, hints = [] } of pages.read(wanted)) {
@@ -115,20 +138,31 @@ export async function findLines(context: SearchContext, contains: Contains | und
       if (!contains || (HINTS_WITHOUT_TEXT.includes(hint.code) && !contains(JSON.stringify(hint))))
         found.hints.set(hint.detail, hint);
     for (const record of records) {
-      const place = contains ? placeOfSecret(record, contains) : isErased(record) ? null : 'line';
-      if (place === null && !contains) found.stillFound += 1;
+      const wasErased = isErased(record);
+      found.read += 1;
+      found.readTopics.add(record.topic);
+      if (wasErased) found.erased += 1;
+      const place = contains ? placeOfSecret(record, contains) : wasErased ? null : 'line';
       if (place === 'source') found.inSource += 1;
-      if (place === 'line') take(found, record, byName.get(record.topic ?? ''), contains);
+      if (place === 'line') take(found, record, byName.get(record.topic ?? ''), secret);
+      else if (containsValue && placeOfSecret(record, containsValue) === 'line') withValueOnly += 1;
     }
   }
   if (!pages.isComplete) throw incomplete('the search is incomplete');
+  if (withValueOnly > 0)
+    throw new CliError(
+      'usage',
+      `nothing was changed: ${counted(withValueOnly, 'line')} would keep a part of the file's text, such as a value without its name`,
+      { hint: ONLY_VALUES },
+    );
   const ids = new Set((await topicsNow(context)).map(({ id }) => id));
   const replaced = found.lines.list().find(({ topicId }) => !ids.has(topicId));
   if (replaced) throw incomplete(`the topic ${replaced.topic} was deleted during the search`);
   return found;
 }
 
-function take(found: Found, record: FoundRecord, info: TopicInfo | undefined, contains?: Contains): void {
+function take(found: Found, record: FoundRecord, info: TopicInfo | undefined, secret?: Secret): void {
+  const contains = secret?.contains;
   const { partition, offset, timeMs, source = {} } = record;
   if (info === undefined) throw incomplete(`the topic ${record.topic} was created during the search`);
   const topic = info.name;
@@ -139,6 +173,9 @@ function take(found: Found, record: FoundRecord, info: TopicInfo | undefined, co
       { hint: OTHER_WAYS },
     );
   found.lines.add({ topic, topicId: info.id, partition }, offset);
+  if (secret && found.byLine)
+    for (const at of new Set(textsOf(record).flatMap(secret.linesIn)))
+      (found.byLine[at] as FileLineCount).matches += 1;
   const key = `${info.id} ${partition}`;
   if (offset > (found.newest.get(key)?.offset ?? -1))
     found.newest.set(key, { topic, partition, offset, timestampMs: record.timestampMs });
@@ -162,10 +199,8 @@ function take(found: Found, record: FoundRecord, info: TopicInfo | undefined, co
 
 /** A prefix silently leaves out the topics that the caller may not read, but a name is refused. Whoever may erase can list them all. */
 async function requireReadable(context: SearchContext, topics: readonly TopicInfo[]): Promise<void> {
-  const { client, matches } = context;
-  const names = topics.flatMap(({ name }) =>
-    name !== AUDIT_TOPIC && selects(matches.topics ?? [], name) ? name : [],
-  );
+  const { client } = context;
+  const names = topics.map(({ name }) => name);
   try {
     for (let at = 0; at < names.length; at += TOPICS_PER_CHECK) {
       const some = names.slice(at, at + TOPICS_PER_CHECK);

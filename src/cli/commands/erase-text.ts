@@ -104,7 +104,7 @@ export function resultOf({ topic, below }: ErasureState, plan: ErasurePlan | nul
   for (const { partition, expired } of partitions)
     if (plan && expired.length > 0)
       left.push(`the expired ${offsetsText(expired)} of ${nameOf(plan, partition)} in tables (see --from)`);
-  left.push("nodes' log files", "the collector's state files");
+  left.push("nodes' log files", "the collector's queue");
   const what = erased.join(' and ') || `the deleted records of ${topic}`;
   return `erased ${what}. Not erased: ${[...left, ...OUT_OF_REACH].join(', ')}.`;
 }

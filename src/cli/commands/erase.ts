@@ -34,8 +34,8 @@ const eraseCommand = (dlog: Parent) =>
     )
     .option(
       '--containing-file <file>',
-      'with --matching, only lines that contain a line of this file, or of stdin for -; dlog does not send or print that text',
-      notEmpty,
+      'with --matching, only lines that contain the secret in this file, or on stdin for -: a token or password without its name and quotes, several on separate lines, or a PEM key; repeatable. dlog does not send or print that text',
+      all(notEmpty),
     )
     .option(
       '--since <time>',

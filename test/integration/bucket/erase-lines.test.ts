@@ -142,6 +142,46 @@ test('a secret leaves the loggers, the bucket and the table, and is never sent o
   });
 });
 
+test('expired lines leave the backups with the printed command, or with an erasure of lines', async (t) => {
+  const cluster = await markedCluster(t, { consulUrls: consul().urls, s3, count: 1 });
+  const { client, directory, url } = cluster;
+  async function expire(topic: string): Promise<StoredLine> {
+    const [start] = await cluster.append(1000, [topic]);
+    await client.backup();
+    await client.alterTopic(topic, { settings: { 'retention.bytes': '20000' } });
+    await eventually(
+      'some have expired',
+      async () => (await client.topic(topic)).first > start.record.offset,
+    );
+    await client.alterTopic(topic, { settings: { 'retention.bytes': null } });
+    const { first } = await client.topic(topic);
+    for (const line of cluster.lines) if (line.topic === topic) line.isExpired = line.record.offset < first;
+    const leak = cluster.lines.findLast(
+      (one) => one.topic === topic && one.isExpired && one.line.includes(one.marker),
+    );
+    assert.ok((await markersIn(await objectsAt(s3, url))).has(leak.marker));
+    leak.isErased = true;
+    return leak;
+  }
+  const erase = ({ marker }: StoredLine) => {
+    writeFileSync(`${directory}/secret.txt`, marker);
+    return cluster.dlog('erase', '--matching', '*', '--containing-file', `${directory}/secret.txt`, '--yes');
+  };
+
+  const missed = await erase(await expire('pods.shop'));
+  assert.deepEqual([missed.code, missed.output], [64, '']);
+  const [, command] = /may remain in backups.*\n +dlog (.*)/.exec(missed.errors);
+  assert.equal((await cluster.dlog(...command.split(' '), '--yes')).code, 0);
+  await cluster.append(100, ['pods.shop', 'pods.data']);
+  await cluster.check();
+
+  await expire('pods.data');
+  const living = (await cluster.append(100, ['pods.data'])).find(({ line, marker }) => line.includes(marker));
+  living.isErased = true;
+  assertSuccess(await erase(living));
+  await cluster.check();
+});
+
 test('statistics read no more after an erasure of lines than before it', async (t) => {
   const cluster = await markedCluster(t, { consulUrls: consul().urls, count: 1 });
   const [{ api }] = cluster.loggers.all;

@@ -390,3 +390,67 @@ test('a secret of digits is not looked for in the time of a line', async (t) => 
   const ran = await world.dlog(['--matching', 'login', '--containing-file', await fileWith(t, '4711')]);
   assert.deepEqual([world.offsets(), ran.error], [[['pods.shop', [1, 3]]], null]);
 });
+
+test('the plan counts the matches of each line of each file', async (t) => {
+  const world = await loggers(t);
+  await sendLines(world.url, 'shop', ['a first-key1 first-key2', 'b pass: w', 'c pass: w first-key4', 'd']);
+  const files = ['first-key1\nfirst-key2\nfirst-key3\n\nfirst-key4\n', 'pass: w'];
+  const args = ['--matching', '*'];
+  for (const text of files) args.push('--containing-file', await fileWith(t, text));
+  const { notes } = await world.dlog(args, async () => false);
+  assert.deepEqual(notes.match(/^.* of file .*$/gm), [
+    '  each of lines 1-2 of file 1: 1 match',
+    '  line 3 of file 1: 0 matches',
+    '  line 5 of file 1: 1 match',
+    '  line 1 of file 2: 2 matches',
+  ]);
+  assert.doesNotMatch(notes, /first-key|pass:/);
+  const { byLine, linesOfQuery } = JSON.parse((await world.dlog([...args, '--json', '--yes'])).output);
+  assert.deepEqual([byLine.at(-1), linesOfQuery], [{ file: 2, line: 1, matches: 2 }, 4]);
+  assert.deepEqual(world.offsets(), [['pods.shop', [0, 1, 2]]]);
+});
+
+test('a setting is erased only if no line has its value alone', async (t) => {
+  const world = await loggers(t);
+  await sendLines(world.url, 'shop', ['env: PASSWORD=hunter2', 'PASSWORD is set']);
+  const args = ['--matching', '*', '--containing-file', await fileWith(t, 'PASSWORD=hunter2\n')];
+  await sendLines(world.url, 'bank', ['login with hunter2']);
+  const { error } = await world.dlog(args);
+  assert.deepEqual([error.code, world.sent], ['usage', []]);
+  assert.match(`${error.message} ${error.hint}`, /1 line would keep a part.*only the secret itself/);
+  assert.equal((await world.dlog([...args, '--topic', 'pods.shop'])).error, null);
+  assert.deepEqual(world.offsets(), [['pods.shop', [0]]]);
+});
+
+test('a file that matches nothing fails and says what was searched, unless it may be a repetition', async (t) => {
+  const world = await loggers(t);
+  await sendLines(world.url, 'shop', ['one', 'two', 'three']);
+  const file = ['--containing-file', await fileWith(t, 'hunter2')];
+  const ran = await world.dlog(['--matching', 'namespace:=shop', ...file]);
+  assert.deepEqual([ran.error.code, ran.output], ['no-match', '']);
+  assert.match(
+    ran.notes,
+    /finds 3 lines in the topics \*, and none contains a line of the file.*No line .* has expired/s,
+  );
+  const typo = await world.dlog(['--matching', 'namespace:=shob', '--since', '1h', ...file]);
+  assert.equal(typo.error.code, 'no-match');
+  assert.match(typo.notes, /finds no line in the topics \* in that period/);
+  await sendLines(world.url, 'shop', ['[erased]']);
+  const again = await world.dlog(['--matching', 'namespace:=shop', ...file]);
+  assert.deepEqual([again.error, again.output, world.sent], [null, 'nothing was changed\n', []]);
+  assert.match(again.notes, /4 lines .*, 1 of which is already erased, and none contains/);
+});
+
+test('without a match, it names the command for expired lines, first for the topics of the query', async (t) => {
+  const world = await loggers(t);
+  for (const namespace of ['bank', 'shop', 'young']) await sendLines(world.url, namespace, ['a', 'b', 'c']);
+  for (const topic of ['pods.bank', 'pods.shop'])
+    await fetch(`${world.url}/api/v1/topics/${topic}/records?below=2`, { method: 'DELETE' });
+  const args = ['--matching', 'namespace:=shop', '--containing-file', await fileWith(t, 'hunter2')];
+  const { notes } = await world.dlog(args);
+  assert.deepEqual(notes.match(/dlog erase pods.*/g), [
+    'dlog erase pods.shop --through 1',
+    'dlog erase pods.bank --through 1',
+  ]);
+  assert.match(notes, /there is no backup/);
+});

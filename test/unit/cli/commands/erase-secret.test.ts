@@ -1,16 +1,18 @@
 import assert from 'node:assert/strict';
+import { generateKeyPairSync } from 'node:crypto';
 import { Readable } from 'node:stream';
 import { test } from 'node:test';
 import { isErased, placeOfSecret } from '../../../../src/cli/commands/erase-records.ts';
 import { readSecret } from '../../../../src/cli/commands/erase-secret.ts';
 
 const SECRET = 'pä"ss\\n/<w0rd>';
-const read = (bytes, { query = 'login', file = '-', isKeyboard = false } = {}) =>
-  readSecret(file, query, {
+const secretOf = (bytes, { query = 'login', file = '-', isKeyboard = false } = {}) =>
+  readSecret([file], query, {
     input: Readable.from([Buffer.from(bytes)]),
     isKeyboard,
     signal: new AbortController().signal,
   });
+const read = async (...given) => (await secretOf(...given)).contains;
 
 test('the secret is the same however its file was saved', async () => {
   const wide = Buffer.from(`\ufeff${SECRET}\r\n`, 'utf16le');
@@ -47,15 +49,76 @@ test('each line of a key counts alone, and the lines around it do not', async ()
   const contains = await read(
     '-----BEGIN PRIVATE KEY-----\r\nMIIEvQIBADANBg\r\nAg==\r\n-----END PRIVATE KEY-----\r\n}\n',
   );
-  const lines = ['MIIEvQIBADANBg', 'key: Ag==', '-----BEGIN PRIVATE KEY-----', '{"a":1}'];
-  assert.deepEqual(lines.map(contains), [true, true, false, false]);
+  const ofKey = ['MIIEvQIBADANBg', 'key: Ag==', '"x\\nAg==\\n"'];
+  const others = ['-----BEGIN PRIVATE KEY-----', '{"a":1}', 'digest=c2hvcAg=='];
+  assert.deepEqual([...ofKey, ...others].filter(contains), ofKey);
+});
+
+test('a file with several lines is accepted only if each is a bare value', async () => {
+  const doubtful = [
+    'user:',
+    'kind: Config',
+    'HOST=localhost',
+    '"type",',
+    '<server>',
+    'login robot1',
+    'admin12',
+  ];
+  for (const line of [...doubtful, 'postgres', 'Production']) {
+    await assert.rejects(
+      read(`hunter2-hunter2\n\n${line}\n`),
+      /in line 3, which may also be in unrelated/,
+      line,
+    );
+    assert.equal((await read(`${line}\n${line}\n`))(`a ${line} b`), true, line);
+  }
+  const values = [
+    'aHVudGVyMg==',
+    'p%40ss%2Fw0rd',
+    'alice@example.com',
+    'ghp_aB3-x.y+z/',
+    '47110815',
+    'mixedCase',
+  ];
+  assert.deepEqual(values.filter(await read(values.join('\n'))), values);
+});
+
+test('each key that Node.js generates is accepted, and matches only its own lines', async () => {
+  const kinds = [['ed25519'], ['ec', { namedCurve: 'P-256' }], ['rsa', { modulusLength: 1024 }]];
+  for (const kind of kinds) {
+    const pem = generateKeyPairSync(...kind).privateKey.export({ type: 'pkcs8', format: 'pem' });
+    const lines = pem.trim().split('\n');
+    assert.deepEqual(lines.filter(await read(pem)), lines.slice(1, -1));
+  }
+});
+
+test('the values in a line are known, however the line names them', async () => {
+  for (const line of [
+    'PASSWORD=hunter2',
+    "export PASSWORD='hunter2' # rotated",
+    '{\n  "password": "hunter2"\n}',
+    '"hunter2"',
+    'postgres://a:hunter2@db/x',
+    'Authorization: Bearer hunter2',
+    'AAAA\\nhunter2\\n',
+  ]) {
+    const { containsValue } = await secretOf(line, { query: '*' });
+    assert.deepEqual(
+      ['with hunter2.', 'with hunter3', 'PASSWORD is unset'].map(containsValue),
+      [true, false, false],
+      line,
+    );
+  }
+  for (const line of ['hunter2', 'alice@example.com', 'aHVudGVyMg==', 'two words', 'pin=123'])
+    assert.equal((await secretOf(line)).containsValue, undefined, line);
 });
 
 test('an unusable file is refused with its cause, and without its text', async () => {
   for (const [bytes, options, cause] of [
     ['', {}, /no text/],
     ['\ufeff \r\n', {}, /no text/],
-    ['hunter2\nabc\n', {}, /fewer than 4 characters in line 2/],
+    ['\nabc\n', {}, /fewer than 4 characters in line 2/],
+    [Buffer.from('fffe0000', 'hex'), {}, /UTF-32/],
     ['hunter2'.repeat(10_000), {}, /more than 64 KiB/],
     [Buffer.from('hunter2', 'utf16le'), {}, /not text in UTF-8/],
     [Buffer.from('hunter2ä', 'latin1'), {}, /not text in UTF-8/],
@@ -64,7 +127,7 @@ test('an unusable file is refused with its cause, and without its text', async (
     ['', { file: import.meta.dirname }, /cannot be read: EISDIR/],
     ['hunter2', { query: 'pod:web "HUNTER2"' }, /query contains/],
     ['hunter2:(x)', { query: 'hunter2\\:\\(x\\)' }, /query contains/],
-    ['other line\nhunter2', { query: 'hunter2' }, /query contains/],
+    ['other-line\nhunter22', { query: 'hunter22' }, /query contains/],
   ]) {
     const error = await read(bytes, options).catch((failure) => failure);
     assert.match(error.message, cause);

@@ -63,7 +63,7 @@ test('dlog erase shows its plan, asks, trims through the offset, and names what 
   );
   assert.match(
     printed.join(),
-    /^erased leak below offset 7\. Not erased: the expired offsets 0-2.*state files.*Google/,
+    /^erased leak below offset 7\. Not erased: the expired offsets 0-2.*collector's queue.*Google/,
   );
 });
 
