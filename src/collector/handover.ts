@@ -45,14 +45,13 @@ export class Handover {
       this.#stoppedMs = Math.max(this.#stoppedMs ?? 0, modifiedMs);
   }
 
-  /** The times of day between which an earlier collector read its last line. Only that collector's log gives the exact one. */
+  /** The times of day between which an earlier collector read its last line. One that was killed has read on after it last printed. */
   get #stop(): { readonly earliestMs: number; readonly latestMs: number } {
     const { pods, settings, podName, mayHaveLostState } = this.#parts;
+    const createdMs = pods?.createdMs(settings.namespace, podName) ?? this.#startedMs;
     // If collection begins with this pod, what was deleted before is no loss.
-    const exactMs = this.#stoppedMs ?? (mayHaveLostState ? undefined : Infinity);
-    if (exactMs !== undefined) return { earliestMs: exactMs, latestMs: exactMs };
-    const latestMs = pods?.createdMs(settings.namespace, podName) ?? this.#startedMs;
-    return { earliestMs: latestMs - TERMINATION_MS, latestMs };
+    const earliestMs = this.#stoppedMs ?? (mayHaveLostState ? createdMs - TERMINATION_MS : Infinity);
+    return { earliestMs, latestMs: Math.max(earliestMs, createdMs) };
   }
 
   /** Whether a log may have lines that no earlier collector has read. Undefined unless a collector without positions found it at its start. */
@@ -65,6 +64,9 @@ export class Handover {
   missedOf(key: string, firstLineMs: number): 'all' | 'some' | 'perhaps none' {
     const { latestMs } = this.#stop;
     if (firstLineMs >= latestMs) return 'all';
-    return (this.#modifiedMs.get(key) ?? 0) >= latestMs ? 'some' : 'perhaps none';
+    const { files, settings } = this.#parts;
+    const modifiedMs =
+      files.stat(`${settings.logsDirectory}/${key}`)?.modifiedMs ?? this.#modifiedMs.get(key);
+    return (modifiedMs ?? 0) >= latestMs ? 'some' : 'perhaps none';
   }
 }

@@ -223,19 +223,27 @@ for (const keepsLog of [false, true]) {
   });
 }
 
-test("without the former collector's log, a notice claims only the loss that the times prove", () => {
-  const node = running({ mayHaveLostState: true });
-  for (const name of ['done', 'web']) {
-    node.watch(node.create(name));
-    node.print(pathOf(name), ['first']);
-  }
-  node.run(5000).present.clear();
-  node.replacePod().nowMs += 1000;
-  node.print(pathOf('web'), ['last']);
-  node.start().run(200_000);
-  assert.match(node.textsOf('done').join(), /^first,[^,]*"Log lines may have been lost: [^,]*"$/);
-  assert.match(node.textsOf('web').join(), /^first,[^,]*"Log lines were lost: [^,]*"$/);
-});
+for (const hasLog of [false, true])
+  test(`a notice claims only the loss that the times prove, ${hasLog ? 'with the log of a killed collector' : 'without a log'}`, () => {
+    const node = running({ mayHaveLostState: true });
+    if (hasLog) node.print(pathOf('collector-w', 'logs', 'collector'), ['running']);
+    node.run(1000);
+    for (const name of ['done', 'web', 'late']) {
+      node.watch(node.create(name));
+      node.print(pathOf(name), ['first']);
+    }
+    node.run(5000).present.clear();
+    node.replacePod().nowMs += 1000;
+    node.print(pathOf('web'), ['last']);
+    node.isApiDown = true;
+    node.start().run(3000).print(pathOf('late'), ['last']);
+    node.isApiDown = false;
+    node.watch(node.present.get('collector-x'));
+    node.run(200_000);
+    assert.match(node.textsOf('done').join(), /^first,[^,]*"Log lines may have been lost: [^,]*"$/);
+    for (const name of ['web', 'late'])
+      assert.match(node.textsOf(name).join(), /^first,[^,]*"Log lines were lost: [^,]*"$/);
+  });
 
 test('a file that is given up before its pod is known gets its notice once it is', () => {
   const known = {};
