@@ -15,6 +15,10 @@ export interface Plan {
 export const yesOption = () =>
   new Option('--yes', 'do not ask for confirmation; required without a terminal');
 
+/** For a command that asks only in some cases. `effect` is what it may then do, such as `skip unread records`. */
+export const yesOptionTo = (effect: string) =>
+  new Option('--yes', `${effect} without asking for confirmation`);
+
 /**
  * Rejects with not-confirmed unless the user agrees, on a terminal or by --yes. The logs of scripts get the plan too. A person
  * may take long to answer, so start the action's deadline afterwards.
@@ -36,6 +40,14 @@ export async function confirm(
   if (ask === null)
     throw new CliError('not-confirmed', 'nothing was changed: there is no terminal to ask on');
   if (!(await ask('Continue?'))) throw new CliError('not-confirmed', 'nothing was changed');
+}
+
+/** A change that deletes or skips nothing needs no confirmation. */
+export async function confirmIfAny(
+  context: CommandContext<{ readonly yes?: true | undefined }>,
+  effects: readonly string[],
+): Promise<void> {
+  if (effects.length > 0) await confirm(context, { where: await clusterOf(context), effects });
 }
 
 /** Names the loggers' cluster and how dlog reached it, because staging and production often have the same name. */

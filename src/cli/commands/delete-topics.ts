@@ -1,11 +1,12 @@
 // dlog topics delete. It looks at every topic first, so that one wrong name deletes none.
 import { ClientError, type TopicInfo } from '../../client/index.ts';
-import { grouped } from '../../lib/text.ts';
-import { clusterOf, confirm, unlessForbidden, yesOption } from '../confirm.ts';
+import { clusterOf, confirm, yesOption } from '../confirm.ts';
 import { type CommandContext, deadlineOf } from '../context.ts';
 import { example, type OptionsOf, type Parent, runs } from '../definition.ts';
+import { counted } from '../numbers.ts';
 import { all, topic } from '../option-values.ts';
 import { jsonLine, line } from '../output.ts';
+import { boundOf, lookUp, recordsIn } from './topic-lookup.ts';
 
 const COMES_BACK =
   'it will come back empty, because logger.topics, DLOG_TOPICS or DLOG_TOPICS_FILE declares it';
@@ -56,16 +57,5 @@ async function deletable(context: CommandContext, name: string, where: string): 
   return found;
 }
 
-/** A token that may only operate cannot describe a topic, but an empty change answers with the same. */
-async function lookUp(context: CommandContext, name: string): Promise<TopicInfo> {
-  const { client } = context;
-  const signal = deadlineOf(context);
-  const described = await unlessForbidden(client.topic(name, { signal }));
-  return described ?? (await client.alterTopic(name, { settings: {}, signal }));
-}
-
-function effectOn(found: TopicInfo): string {
-  const count = found.partitions.reduce((sum, { first, commit }) => sum + commit - first, 0);
-  const bound = found.settings['cleanup.policy']?.includes('compact') ? 'up to ' : '';
-  return `delete the topic ${found.name} with ${bound}${grouped(count)} ${count === 1 ? 'record' : 'records'}`;
-}
+const effectOn = (found: TopicInfo): string =>
+  `delete the topic ${found.name} with ${boundOf(found)}${counted(recordsIn(found), 'record')}`;

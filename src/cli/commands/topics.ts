@@ -1,9 +1,12 @@
 // The commands that list, describe, create, change, trim and delete topics.
 
-import { Option } from '@commander-js/extra-typings';
+import { InvalidArgumentError, Option } from '@commander-js/extra-typings';
 import type { TopicChange, TopicInfo } from '../../client/index.ts';
+import { UNITS_MS } from '../../lib/duration.ts';
 import { notEmpty, wholeNumber } from '../../lib/option-values.ts';
 import { withoutUnit } from '../../lib/units.ts';
+import type { SettingChanges } from '../../log/index.ts';
+import { confirmIfAny, yesOptionTo } from '../confirm.ts';
 import { type CommandContext, deadlineOf, type Given } from '../context.ts';
 import { example, examples, type OptionsOf, type Parent, runs } from '../definition.ts';
 import { ageText, quantityText } from '../numbers.ts';
@@ -12,9 +15,24 @@ import { jsonLine, table } from '../output.ts';
 import { addDeleteTopicsCommand } from './delete-topics.ts';
 import { addTrimCommand } from './trim.ts';
 
+function nameAndValue(text: string): ReturnType<typeof header> {
+  const { key, value } = header(text);
+  // 7 is far more often meant as days than as milliseconds.
+  if (key.endsWith('retention.ms') && Number(value) > 0 && Number(value) < UNITS_MS.m) {
+    const number = Number(value);
+    throw new InvalidArgumentError(
+      `A retention below a minute needs a unit, such as ${number}d for days or ${number}ms for milliseconds.`,
+    );
+  }
+  return { key, value };
+}
+
+// Imported on demand, because it loads the code of the log.
+const settingEffects = () => import('./setting-effects.ts');
+
 const setting = () =>
   new Option('--set <name=value>', 'topic setting, such as retention.ms=7d; repeatable').argParser(
-    all(header),
+    all(nameAndValue),
   );
 const partitionCount = wholeNumber(1, 999_999);
 
@@ -26,6 +44,7 @@ const createCommand = (topics: Parent) =>
     .argument('<name...>', 'topic names, made of letters, digits, dots, dashes and underscores', all(topic))
     .option('--partitions <n>', 'number of partitions (default: 1)', partitionCount)
     .addOption(setting())
+    .addOption(yesOptionTo('delete the records of existing topics beyond a new budget'))
     .addHelpText(
       'after',
       examples(
@@ -39,12 +58,13 @@ const alterCommand = (topics: Parent) =>
     .command('alter')
     .summary('add partitions to a topic, or change its settings')
     .description(
-      'Changes a topic. The settings have the same names as in Kafka, such as retention.ms, retention.bytes, cleanup.policy, delete.retention.ms, message.timestamp.type and max.message.bytes. In addition, search.pattern and search.timezone control how searches parse the lines of the topic.',
+      'Changes a topic. The settings have the same names as in Kafka, such as retention.ms, retention.bytes, cleanup.policy, delete.retention.ms, message.timestamp.type and max.message.bytes. In addition, search.pattern and search.timezone control how searches parse the lines of the topic. If the change may delete stored records, dlog says how many and asks for confirmation.',
     )
     .argument('<name>', 'the topic', topic)
     .option('--partitions <n>', 'new number of partitions; it can only increase', partitionCount)
     .addOption(setting())
     .option('--unset <name>', 'setting to reset to its default; repeatable', all(notEmpty))
+    .addOption(yesOptionTo('delete stored records'))
     .addHelpText('after', example('dlog topics alter orders --partitions 6 --set retention.ms=1d'));
 
 export function addTopicCommands(dlog: Parent): void {
@@ -135,8 +155,12 @@ async function createTopics(
   names: readonly string[],
 ): Promise<void> {
   const { client, invocation, terminal } = context;
-  const signal = deadlineOf(context);
   const change = changeOf(invocation.options);
+  if (change.settings) {
+    const { effectsOfCreate } = await settingEffects();
+    await confirmIfAny(context, await effectsOfCreate(context, names, change.settings));
+  }
+  const signal = deadlineOf(context);
   const topics: TopicInfo[] = [];
   for (const name of names) {
     const topic = await client.createTopic(name, { ...change, signal });
@@ -156,10 +180,18 @@ async function createTopics(
 async function alterTopic(context: CommandContext<AlterOptions>, name: string): Promise<void> {
   const { client, invocation } = context;
   const change = changeOf(invocation.options);
+  if (change.settings) {
+    const { effectsOfAlter } = await settingEffects();
+    await confirmIfAny(context, await effectsOfAlter(context, name, change.settings));
+  }
   show(await client.alterTopic(name, { ...change, signal: deadlineOf(context) }), context);
 }
 
-function changeOf({ partitions, set = [], unset = [] }: AlterOptions): TopicChange {
+function changeOf({
+  partitions,
+  set = [],
+  unset = [],
+}: AlterOptions): TopicChange & { readonly settings?: SettingChanges } {
   const settings = [
     ...unset.map((name) => [name, null]),
     ...set.map(({ key, value }) => [key, withoutUnit(key, value)]),

@@ -2,11 +2,13 @@
 import { ClientError } from '../../client/index.ts';
 import { wholeNumber } from '../../lib/option-values.ts';
 import { offsetsText } from '../../lib/spans.ts';
-import { clusterOf, confirm, unlessForbidden, yesOption } from '../confirm.ts';
+import { confirmIfAny, unlessForbidden, yesOption } from '../confirm.ts';
 import { type CommandContext, deadlineOf } from '../context.ts';
 import { example, type OptionsOf, type Parent, runs } from '../definition.ts';
+import { counted } from '../numbers.ts';
 import { topic } from '../option-values.ts';
 import { jsonLine, line } from '../output.ts';
+import { boundOf, lookUp } from './topic-lookup.ts';
 
 const REFUSALS = ['unknown-topic', 'unknown-partition', 'offset-out-of-range'];
 
@@ -33,7 +35,6 @@ async function trimTopic(context: Context, topic: string): Promise<void> {
   const { below, partition: named, yes } = invocation.options;
   // Without a name, the leader trims only a topic with one partition.
   const partition = named ?? 0;
-  const where = await clusterOf(context);
   const checked = await unlessForbidden(effectsOf(context, topic)).catch((error: unknown) => {
     // A follower may not have what a script has just written, so a script gets the leader's verdict.
     const isRefusal = error instanceof ClientError && REFUSALS.includes(error.code);
@@ -43,7 +44,7 @@ async function trimTopic(context: Context, topic: string): Promise<void> {
   const effects = checked ?? [
     `delete the records of ${topic}, partition ${partition}, below offset ${below}`,
   ];
-  await confirm(context, { where, effects });
+  await confirmIfAny(context, effects);
   const first = await client.deleteRecords(topic, below, { partition: named, signal: deadlineOf(context) });
   terminal.out(
     invocation.json
@@ -55,7 +56,8 @@ async function trimTopic(context: Context, topic: string): Promise<void> {
 /** Rejects with partition-required, or with one of `REFUSALS` if there is no such offset. */
 async function effectsOf(context: Context, topic: string): Promise<string[]> {
   const { below, partition: named } = context.invocation.options;
-  const { partitions } = await context.client.topic(topic, { signal: deadlineOf(context) });
+  const found = await lookUp(context, topic);
+  const { partitions } = found;
   if (named === undefined && partitions.length > 1)
     throw new ClientError('partition-required', `${topic} has ${partitions.length} partitions`, {
       outcome: 'refused',
@@ -72,9 +74,9 @@ async function effectsOf(context: Context, topic: string): Promise<string[]> {
     throw new ClientError('offset-out-of-range', `${name}, ends before offset ${end}`, {
       outcome: 'refused',
     });
-  if (below <= first) return [`delete nothing: ${name}, begins at offset ${first} already`];
+  if (below <= first) return [];
   return [
-    `delete ${offsetsText([{ from: first, to: below }])} of ${name}`,
+    `delete ${boundOf(found)}${counted(below - first, 'record')}: ${offsetsText([{ from: first, to: below }])} of ${name}`,
     below < end ? `keep ${offsetsText([{ from: below, to: end }])}` : 'leave the partition empty',
     ...(partitions.length > 1 ? ["keep the topic's other partitions as they are"] : []),
   ];
