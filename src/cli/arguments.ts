@@ -158,6 +158,7 @@ function invocationOf(parsed: Parent, typed: GlobalOptions, environment: Environ
       operands,
       values: parsed.processedArgs,
       options,
+      global: given,
       client: {
         ...targets,
         ...access,

@@ -48,6 +48,7 @@ export interface Invocation<Options = unknown> {
   readonly values: readonly unknown[];
   /** The command's own options. */
   readonly options: Options;
+  readonly global: GlobalOptions;
   readonly client: Pick<ClientOptions, 'target' | 'consul' | 'topic' | 'partition' | 'token' | 'ca'>;
   /** The files that `client.token` and `client.ca` came from, for a command that runs long enough to see them replaced. */
   readonly secretFiles: { readonly token: string | undefined; readonly ca: string | undefined };

@@ -1,22 +1,23 @@
 // The commands that show consumer groups and set where they continue.
 
 import { Option } from '@commander-js/extra-typings';
-import { ClientError, LogClient } from '../../client/index.ts';
+import { ClientError } from '../../client/index.ts';
 import type { GroupInfo } from '../../contract/index.ts';
-import { notEmpty } from '../../lib/option-values.ts';
-import { clusterOf, confirm, yesOption } from '../confirm.ts';
+import { notEmpty, wholeNumber } from '../../lib/option-values.ts';
+import { clusterOf, confirm, yesOption, yesOptionTo } from '../confirm.ts';
 import { type CommandContext, deadlineOf } from '../context.ts';
 import { example, examples, type OptionsOf, type Parent, runs } from '../definition.ts';
 import { CliError } from '../failures.ts';
 import { position, topic } from '../option-values.ts';
 import { jsonLine, line, table } from '../output.ts';
+import { partitionsIn, resetOffsets } from './reset-group.ts';
 
 const resetCommand = (groups: Parent) =>
   groups
     .command('reset')
     .summary('reset the offsets of a group')
     .description(
-      'Sets the offset at which a consumer group resumes reading, in all partitions. Stop the consumers of the group first.',
+      'Sets the offset at which a consumer group resumes reading, and prints the commands that undo the reset. Stop the consumers of the group first. If the group would skip unread records, dlog says how many and asks for confirmation.',
     )
     .argument('<group>', 'id of the group', notEmpty)
     .addOption(
@@ -33,6 +34,8 @@ const resetCommand = (groups: Parent) =>
         'reset only this topic (default: all topics that the group has read)',
       ).argParser(topic),
     )
+    .option('--partition <n>', 'reset only this partition (default: all)', wholeNumber(0, 999_999))
+    .addOption(yesOptionTo('skip unread records'))
     .addHelpText(
       'after',
       examples('dlog groups reset billing --to 2h', 'dlog groups reset billing --to latest --topic orders'),
@@ -106,22 +109,15 @@ async function describeGroup(context: CommandContext): Promise<void> {
 }
 
 async function resetGroup(context: CommandContext<ResetOptions>): Promise<void> {
-  const { client, options, invocation } = context;
-  const [id = ''] = invocation.operands;
-  const { topic: asked, to } = invocation.options;
-  const signal = deadlineOf(context);
-  const known = (await groupOf(context, signal))?.topics;
-  const topics = asked ? [asked] : known?.map(({ topic }) => topic);
+  const { invocation, terminal } = context;
+  const { topic: asked } = invocation.options;
+  const before = await groupOf(context, deadlineOf(context));
+  const topics = asked ? [asked] : before?.topics.map(({ topic }) => topic);
   if (topics === undefined) throw noSuchGroup(context);
-  // Find all offsets first, so that a wrong one changes nothing.
-  const places: Place[] = [];
-  for (const topic of topics) {
-    await using reader = new LogClient({ ...options, topic });
-    places.push(...(await placesIn(topic, to, reader, signal)));
-  }
-  for (const { topic, partition, offset } of places)
-    await client.setGroupOffset(id, topic, offset, { partition, signal });
-  await describeGroup(context);
+  const undo = await resetOffsets(context, before, topics);
+  const group = await groupOf(context, deadlineOf(context));
+  if (group === undefined) throw noSuchGroup(context);
+  terminal.out(invocation.json ? jsonLine({ ...group, undo }) : describe(group));
 }
 
 async function deleteGroup(context: CommandContext<OptionsOf<typeof deleteCommand>>): Promise<void> {
@@ -143,39 +139,6 @@ async function deleteGroup(context: CommandContext<OptionsOf<typeof deleteComman
   terminal.out(invocation.json ? jsonLine({ deleted: id }) : line(`deleted ${id}`));
 }
 
-interface Place {
-  readonly topic: string;
-  readonly partition: number;
-  readonly offset: number;
-}
-
-/** One for each partition. `client` reads this topic. */
-async function placesIn(
-  topic: string,
-  to: ResetOptions['to'],
-  client: LogClient,
-  signal: AbortSignal,
-): Promise<Place[]> {
-  const { partitions } = await client.topic(topic, { signal });
-  const places: Place[] = [];
-  for (const { partition, first, commit } of partitions) {
-    if (typeof to === 'number' && to > commit) {
-      const where = partitions.length > 1 ? `partition ${partition} of ${topic}` : topic;
-      throw new ClientError('offset-out-of-range', `${where} is committed up to offset ${commit}`, {
-        outcome: 'refused',
-      });
-    }
-    const offset =
-      typeof to === 'object'
-        ? await client.offsetAt(to.timeMs, { partition, signal })
-        : typeof to === 'number'
-          ? to
-          : { earliest: first, latest: commit }[to];
-    places.push({ topic, partition, offset });
-  }
-  return places;
-}
-
 async function groupOf(
   { client, invocation }: CommandContext,
   signal: AbortSignal,
@@ -190,9 +153,9 @@ function describe({ id, state, members, topics }: GroupInfo): string {
   const hasPartitions = topics.some(({ partitions }) => partitions !== undefined);
   const where = (topic: string, partition: string): string[] =>
     hasPartitions ? [topic, partition] : [topic];
-  const offsets = topics.flatMap(({ topic, partitions, ...only }) =>
-    (partitions ?? [{ partition: 0, ...only }]).map(({ partition, offset, end, lag, committed }) => [
-      ...where(topic, String(partition)),
+  const offsets = topics.flatMap((progress) =>
+    partitionsIn(progress).map(({ partition, offset, end, lag, committed }) => [
+      ...where(progress.topic, String(partition)),
       committed === false ? '-' : String(offset),
       String(end),
       String(lag),

@@ -1,9 +1,11 @@
 // dlog tail --group: where a consumer group continues, and the commits of what was printed. A record is committed only after it was
-// printed, so after a crash some are printed again, and none is skipped.
+// printed, so after a crash some are printed again. Only a filter or --from skips records.
 import { ClientError } from '../../client/index.ts';
 import type { GroupInfo } from '../../contract/index.ts';
 import { type CommandContext, deadlineOf } from '../context.ts';
+import { counted } from '../numbers.ts';
 import type { Start } from '../option-values.ts';
+import { partitionsIn } from './reset-group.ts';
 
 const COMMIT_EVERY_MS = 1000;
 
@@ -12,7 +14,8 @@ type Progress = GroupInfo['topics'][number];
 export class TailGroup implements AsyncDisposable {
   readonly #id: string;
   readonly #topic: string;
-  readonly #progress: Progress | undefined;
+  /** Empty if the group has no offset in the topic. */
+  readonly #partitions: ReturnType<typeof partitionsIn>;
   readonly #context: CommandContext;
   /** By partition, the next offset, if it is not committed yet. */
   readonly #due = new Map<number, number>();
@@ -22,7 +25,7 @@ export class TailGroup implements AsyncDisposable {
   private constructor(id: string, topic: string, progress: Progress | undefined, context: CommandContext) {
     this.#id = id;
     this.#topic = topic;
-    this.#progress = progress;
+    this.#partitions = progress === undefined ? [] : partitionsIn(progress);
     this.#context = context;
     // What fails here stays due, and the last commit reports it.
     this.#timer = setInterval(() => {
@@ -46,14 +49,30 @@ export class TailGroup implements AsyncDisposable {
     return new TailGroup(id, topic, progress, context);
   }
 
+  /** The unread records in these partitions that the commits would pass without printing them, as effects to confirm. */
+  skipsIn(
+    wanted: readonly { readonly partition: number }[],
+    from: Start | undefined,
+    hasFilter: boolean,
+  ): string[] {
+    let skipped = 0;
+    for (const { partition, offset, end, lag, committed } of this.#partitions) {
+      if (!wanted.some((one) => one.partition === partition)) continue;
+      if (hasFilter) skipped += lag;
+      else if (committed === false && from !== undefined && from !== 'earliest')
+        skipped += Math.max(0, (from === 'latest' ? end : Math.min(from, end)) - offset);
+    }
+    if (skipped === 0) return [];
+    const which = hasFilter ? 'those that do not match the filter' : 'those before --from';
+    return [`make ${this.#id} skip up to ${counted(skipped, 'unread record')} of ${this.#topic}: ${which}`];
+  }
+
   /** `from` applies to a partition in which the group has no offset. */
   startOf(
     { partition, first }: { readonly partition: number; readonly first: number },
     from: Start = 'earliest',
   ): Start {
-    const progress = this.#progress;
-    const partitions = progress === undefined ? [] : (progress.partitions ?? [{ ...progress, partition: 0 }]);
-    const known = partitions.find((one) => one.partition === partition);
+    const known = this.#partitions.find((one) => one.partition === partition);
     if (known === undefined || known.committed === false) return from;
     const committed = known.offset;
     if (committed >= first) return committed;

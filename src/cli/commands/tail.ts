@@ -4,6 +4,7 @@
 import { Option } from '@commander-js/extra-typings';
 import { ClientError, type ReadRecord } from '../../client/index.ts';
 import { notEmpty, wholeNumber } from '../../lib/option-values.ts';
+import { confirmIfAny, yesOptionTo } from '../confirm.ts';
 import { type CommandContext, deadlineOf, type Given } from '../context.ts';
 import { examples, type OptionsOf, type Parent, partitionOption, runs, topicOption } from '../definition.ts';
 import { exactOffset, format, moment, offset, pattern, utf8 } from '../option-values.ts';
@@ -78,6 +79,7 @@ const tailCommand = (dlog: Parent) =>
         .argParser(notEmpty)
         .conflicts(['last', 'since']),
     )
+    .addOption(yesOptionTo('let --key, --grep or --from skip unread records of the group'))
     .addOption(topicOption())
     .addOption(partitionOption('all; offsets and --last then apply to each partition'))
     .addHelpText('after', `\n${formatHelp()}`)
@@ -123,6 +125,7 @@ async function tail(given: CommandContext<TailOptions>): Promise<void> {
   let { wanted, total } = await partitionsToRead(context);
   let missing = options.count ?? Number.POSITIVE_INFINITY;
   await using group = options.group === undefined ? null : await TailGroup.open(options.group, context);
+  await confirmIfAny(context, group?.skipsIn(wanted, options.from, filterOf(options) !== null) ?? []);
 
   const printAll = async (records: AsyncIterable<PrintedRecord>): Promise<void> => {
     for await (const record of records) {

@@ -520,7 +520,7 @@ test('a topic is trimmed only after a confirmation, and not beyond its end', asy
   assert.equal(((await declined.done) as CliError).code, 'not-confirmed');
   assert.match(
     declined.notes.join('\n'),
-    /^In the cluster .*\n- delete offsets 0-1 of test, partition 0\n- keep offset 2$/,
+    /^In the cluster .*\n- delete 2 records: offsets 0-1 of test, partition 0\n- keep offset 2$/,
   );
   for (const [code, args] of Object.entries({
     'offset-out-of-range': trim(4),
@@ -534,7 +534,7 @@ test('a topic is trimmed only after a confirmation, and not beyond its end', asy
   assert.equal((await failing(api, trim(2))).code, 'not-confirmed');
   assert.deepEqual(await api.logger.values(), ['a', 'b', 'c']);
   assert.equal((await dlog(api, [...trim(2), '--yes'])).output, 'test, partition 0, begins at offset 2\n');
-  assert.match((await dlog(api, [...trim(2), '--yes'])).notes.join(), /delete nothing/);
+  assert.deepEqual((await dlog(api, trim(2))).notes, [], 'a trim that deletes nothing does not ask');
   assert.deepEqual(await api.logger.values(), ['c']);
 });
 
@@ -543,7 +543,7 @@ test('groups are listed, described, and reset in all their topics or one', async
   api.logger.fill('a', 'b', 'c');
   const missing = await failing(api, ['groups', 'reset', 'billing', '--to', 'latest']);
   assert.deepEqual([missing.code, missing.exitCode], ['no-such-group', 1]);
-  const reset = (...to: string[]) => dlog(api, ['groups', 'reset', 'billing', '--to', ...to]);
+  const reset = (...to: string[]) => dlog(api, ['groups', 'reset', 'billing', '--yes', '--to', ...to]);
   const described = (offset: number, lag: number): string =>
     `billing: Empty\n\nTOPIC  OFFSET  END  LAG\ntest   ${offset}       3    ${lag}\n`;
   assert.equal((await reset('1', '--topic', 'test')).output, described(1, 2));
