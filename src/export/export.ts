@@ -53,6 +53,17 @@ export async function* exportTable(options: ExportOptions): AsyncGenerator<Expor
   }
 }
 
+/** The Parquet files that `retentionMs` would make the workers remove. It changes nothing. */
+export async function expiredFiles(options: ExportOptions): Promise<TableFile[]> {
+  const { stores, source, cluster } = options;
+  const files: TableFile[][] = [];
+  for (const found of await currentLogs(stores, source, cluster)) {
+    const log = await SavedLog.open(stores, found);
+    files.push(await new Run(options, log, await ownershipOf(options.place, log.folder)).expired());
+  }
+  return files.flat();
+}
+
 export const matches = (pattern: string, topic: string): boolean =>
   pattern.endsWith('*') ? topic.startsWith(pattern.slice(0, -1)) : topic === pattern;
 
@@ -93,6 +104,15 @@ class Run {
       backupAgeMs: Math.max(0, this.#options.now() - timeMs),
       problems: [...this.#problems].slice(0, PROBLEMS_MAX),
     };
+  }
+
+  async expired(): Promise<TableFile[]> {
+    const firstDate = this.#firstDate;
+    const files: TableFile[] = [];
+    for (const topic of await this.#topics())
+      for (const file of await this.#filesIn(`topic=${topic}/`))
+        if (file.date < firstDate && !file.isMarker && this.#ownership.owned.has(file.log)) files.push(file);
+    return files;
   }
 
   async #export(): Promise<void> {
@@ -263,14 +283,20 @@ class Run {
     return this.#counts.removed > removed;
   }
 
+  /** The files that this log continues. */
+  async #filesIn(folder: string): Promise<TableFile[]> {
+    const files: TableFile[] = [];
+    for await (const name of this.#options.place.list(folder, true)) {
+      const file = fileAt(folder + name);
+      if (file !== null && this.#log.continues(file)) files.push(file);
+    }
+    return files;
+  }
+
   /** Returns the log's files that stay, by partition. */
   async #clean(folder: string): Promise<Map<string, TableFile[]>> {
-    const [log, { place, worker }] = [this.#log, this.#options];
-    const own: TableFile[] = [];
-    for await (const name of place.list(folder, true)) {
-      const file = fileAt(folder + name);
-      if (file !== null && log.continues(file)) own.push(file);
-    }
+    const [log, { worker }] = [this.#log, this.#options];
+    const own = await this.#filesIn(folder);
     for (const file of own) this.#writers.add(file.log);
     const firstDate = this.#firstDate;
     const unwanted = new Set(own.filter(({ date }) => date < firstDate));

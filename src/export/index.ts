@@ -9,7 +9,7 @@
 //   - line-survey.ts, row-entries.ts: applying a query to the rows, for an erasure of single lines;
 //   - folder.ts: a table on a disk.
 export { surveyTable, type TableSurvey } from './erasure-survey.ts';
-export { type Exported, exportTable } from './export.ts';
+export { type Exported, type ExportOptions, expiredFiles, exportTable } from './export.ts';
 export { folderAt } from './folder.ts';
 export {
   copiesOfLines,

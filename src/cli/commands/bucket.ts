@@ -7,7 +7,7 @@ import { setFlagsFromString } from 'node:v8';
 import { InvalidArgumentError, Option } from '@commander-js/extra-typings';
 import type { Found, SavedPartition, Stores } from '../../bucket/index.ts';
 import { LoggerError } from '../../errors.ts';
-import type { Exported } from '../../export/index.ts';
+import type { Exported, ExportOptions as RunOptions } from '../../export/index.ts';
 import { parseDurationMs, UNITS_MS } from '../../lib/duration.ts';
 import { notEmpty, wholeNumber } from '../../lib/option-values.ts';
 import { grouped, printableJson } from '../../lib/text.ts';
@@ -82,7 +82,7 @@ const exportCommand = (bucket: Parent) =>
       worker,
     )
     .option('--take-over', 'instead of exporting, let a restored log take over the table of its original log')
-    .option('--yes', 'with --take-over, do not ask for confirmation; required without a terminal')
+    .option('--yes', 'take over a table, or let --retention delete records, without asking for confirmation')
     .addHelpText(
       'after',
       examples(
@@ -266,7 +266,7 @@ export function exportTable(
       if (invocation.options.takeOver) return await takeOver(context, stores, source, to);
       const place = isInBucket ? stores(to) : await tables.folderAt(to);
       const target = { stores, source, cluster: invocation.cluster, place };
-      const results = tables.exportTable({
+      const run: RunOptions = {
         ...target,
         topics: topic,
         retentionMs: retention,
@@ -282,8 +282,11 @@ export function exportTable(
           progress?.advance({ records, bytes: 0 });
           done = part;
         },
-      });
-      for await (const result of results) {
+      };
+      // A scheduled export passes --yes, and need not list the table once more.
+      if (retention < Infinity && !invocation.options.yes)
+        await confirmExpiry(context, await tables.expiredFiles(run));
+      for await (const result of tables.exportTable(run)) {
         terminal.progress?.write(ERASE_LINE);
         terminal.out(invocation.json ? jsonLine(result) : line(summaryOf(result)));
         problems.push(...result.problems);
@@ -300,6 +303,19 @@ export function exportTable(
       throw new CliError('bucket-failed', `the table lacks records: ${problems.join('; ')}`, {
         hint: 'see docs/reference/export.md#errors',
       });
+  });
+}
+
+async function confirmExpiry(
+  context: CommandContext<ExportOptions>,
+  files: readonly { readonly from: number; readonly to: number; readonly date: string }[],
+): Promise<void> {
+  if (files.length === 0) return;
+  const records = files.reduce((sum, { from, to }) => sum + to - from, 0);
+  const dates = files.map(({ date }) => date).sort();
+  await confirm(context, {
+    where: `the table ${context.invocation.options.to}`,
+    effects: [`delete up to ${counted(records, 'record')} of the days from ${dates[0]} to ${dates.at(-1)}`],
   });
 }
 

@@ -1,8 +1,8 @@
 // Commands that cannot be undone: with a typo, declined because it is the wrong cluster, in a script, and a second time.
 // Those for a cluster without a leader are in replication/restore.test.ts and replication/odd-tail.test.ts.
 import assert from 'node:assert/strict';
-import { existsSync } from 'node:fs';
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { existsSync, globSync } from 'node:fs';
+import { mkdtemp, rename, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
@@ -96,7 +96,7 @@ test('deleting', async (t) => {
   });
 });
 
-test('restoring from a bucket, and taking its table over', async (t) => {
+test('restoring from a bucket, and shortening and taking over its table', async (t) => {
   const s3 = await S3Server.start();
   t.after(() => s3.close());
   const directory = await directoryOf(t);
@@ -126,6 +126,17 @@ test('restoring from a bucket, and taking its table over', async (t) => {
 
   const table = join(directory, 'table');
   assert.equal((await dlog('bucket', 'export', url, '--format=parquet', '--to', table)).code, 0);
+  const expire = (...flags: string[]) =>
+    dlog('bucket', 'export', url, '--format=parquet', '--to', table, '--retention=30d', ...flags);
+  assert.equal((await expire()).code, 0);
+  const [today] = globSync(`${table}/topic=*/date=*`);
+  const old = today.replace(/date=.*/, 'date=2020-01-31');
+  await rename(today, old);
+  const unasked = await expire();
+  assert.match(unasked.errors, /- delete up to 1 record of the days from 2020-01-31 to 2020-01-31/);
+  assert.deepEqual([unasked.code, globSync(`${old}/*`).length], [64, 1]);
+  assert.deepEqual([(await expire('--yes')).code, globSync(`${old}/*`)], [0, []]);
+
   await backupOf({ DLOG_BUCKET_URL: restoredUrl, DLOG_RESTORE_FROM: url });
   const takeOver = (source: string, to = table, flags = ['--yes']) =>
     dlog('bucket', 'export', source, '--format=parquet', '--to', to, '--take-over', ...flags);

@@ -169,6 +169,13 @@ describe('files go', () => {
     const [old] = log.keys();
     const foreign = [old.replace('/c.', '/other.'), old.replace('.log-2026', '.log-2025'), `${old}.copy`];
     for (const key of foreign) log.memory.objects.set(key, Buffer.alloc(0));
+    assert.deepEqual(await log.expired({ retentionMs: 3 * DAY_MS }), []);
+    assert.deepEqual(await log.expired({ retentionMs: 2 * DAY_MS, topics: ['other*'] }), []);
+    const expired = await log.expired({ retentionMs: 2 * DAY_MS });
+    assert.deepEqual(
+      expired.map(({ from, to }) => [from, to]),
+      [[0, 1]],
+    );
     assert.equal((await log.run({ retentionMs: 3 * DAY_MS })).removed, 0);
     assert.partialDeepStrictEqual(await log.run({ retentionMs: 2 * DAY_MS }), { removed: 1, files: 0 });
     assert.ok(foreign.every((key) => log.memory.objects.delete(key)));

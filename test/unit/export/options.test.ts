@@ -7,7 +7,7 @@ const parse = (options: string) => parseArguments(`bucket export s3://b1/logs ${
 test("a table takes the chart's options, and --json", () => {
   assert.partialDeepStrictEqual(
     parse(
-      '--cluster=eu --format=parquet --to=s3://b1/table/ --worker=1/2 --retention=2880m --topic=pods* --json',
+      '--cluster=eu --format=parquet --to=s3://b1/table/ --worker=1/2 --retention=2880m --yes --topic=pods* --json',
     ),
     {
       cluster: 'eu',

@@ -2,7 +2,7 @@
 import { zstdDecompressSync } from 'node:zlib';
 import { parquetReadObjects } from 'hyparquet';
 import { encodeBatch } from '../../../src/batch/index.ts';
-import { exportTable, planTakeovers, takeOver } from '../../../src/export/index.ts';
+import { expiredFiles, exportTable, planTakeovers, takeOver } from '../../../src/export/index.ts';
 import { URL } from '../../support/bucket-leader.ts';
 import { NOON_MS } from '../../support/format-lines.ts';
 import { MemoryBucket } from '../../support/memory-bucket.ts';
@@ -45,6 +45,7 @@ export async function exportedLog(options = {}, memory = new MemoryBucket()) {
     bytesOf,
     rows,
     run,
+    expired: (more) => expiredFiles({ ...usual, ...more }),
     async takeOver(more = {}) {
       const target = { ...usual, ...more };
       const takeovers = await planTakeovers(target);

@@ -67,6 +67,7 @@ spec:
                 - --worker=$(JOB_COMPLETION_INDEX)/{{ .Values.export.workers }}
                 {{- with $retentionMs }}
                 - --retention={{ div . 60000 }}m
+                - --yes
                 {{- end }}
                 {{- range .Values.export.topics }}
                 - --topic={{ . }}
