@@ -62,7 +62,7 @@ logger:
   defaultPartitions: 1
   # Maximum size of the log, in bytes or with a unit such as 6Gi. Above this size, the oldest segments (log files) are deleted. Without a bucket, pod logs get at most two fifths of this size. 0: keep everything; when the volume is full, appends fail with HTTP 507.
   retentionBytes: 0
-  # Maximum age of records, in milliseconds or with a unit such as 7d. A segment (log file) is deleted once its newest record is this old. 0: keep everything.
+  # Maximum age of records, in milliseconds or with a unit such as 7d. An age below a minute needs a unit. A segment (log file) is deleted once its newest record is this old. 0: keep everything.
   retentionMs: 0
   # Additional environment variables (see docs/reference/configuration.md), in the same format as in a container spec. They override the variables that the chart sets.
   extraEnv: []

@@ -97,7 +97,7 @@ test('no default shortens what the user has declared for the main topic, or for 
 test('the namespaces share half of a volume; the default age spares a bucket and the earlier history', async () => {
   assert.deepEqual(await limitsWith({}), [half, String(30 * 86_400_000), null]);
   assert.deepEqual(await limitsWith({ bucket: { url: 's3://logs/a' } }), ['-1', null, null]);
-  const topics = ['plain', { name: 'pods.*', settings: { 'retention.ms': 5 } }];
+  const topics = ['plain', { name: 'pods.*', settings: { 'retention.ms': '5ms' } }];
   assert.deepEqual(await limitsWith({ logger: { topics } }), [half, '5', '5']);
 });
 

@@ -68,3 +68,31 @@ it('every size and age of the chart takes a unit', async () => {
     ['6442450944', '604800000', '60000', '7200000', '2592000000'],
   );
 });
+
+const declared = (name, setting) => (value) => ({
+  logger: { topics: [{ name, settings: { [setting]: value } }] },
+});
+const inBucket = (name) => (value) => ({ bucket: { url: 's3://logs/a', [name]: value } });
+
+for (const [place, valuesWith, special] of [
+  ['logger.retentionMs', (retentionMs) => ({ logger: { retentionMs } }), [0]],
+  ['bucket.retentionMs', inBucket('retentionMs'), [0]],
+  ['bucket.historyMs', inBucket('historyMs'), []],
+  ['retention.ms of "orders"', declared('orders', 'retention.ms'), [0, -1, null]],
+  ['delete.retention.ms of "orders"', declared('orders', 'delete.retention.ms'), [0]],
+  ['retention.ms of "pods.*"', declared('pods.*', 'retention.ms'), [-1]],
+])
+  it(`${place} needs a unit below a minute`, async () => {
+    const rendered = (value) => render({ values: { collector: { enabled: true }, ...valuesWith(value) } });
+    for (const value of [7000, '59999'])
+      await assert.rejects(rendered(value), ({ message }) =>
+        message.includes(`${place} is ${value}: a retention below a minute needs a unit`),
+      );
+    for (const value of ['7000ms', 60_000, ...special]) await rendered(value);
+  });
+
+it('the scheduled export confirms what its retention deletes', async () => {
+  const values = { bucket: { url: 's3://logs/a' }, export: { url: 's3://logs/table' } };
+  const job = get(await render({ values }), 'CronJob', 'distributed-logger-export');
+  assert.ok(job.spec.jobTemplate.spec.template.spec.containers[0].args.includes('--yes'));
+});

@@ -18,6 +18,14 @@
 {{- $sum -}}
 {{- end -}}
 
+{{/* Takes the name and the value of a retention. 7 is far more often meant as days than as milliseconds. */}}
+{{- define "distributed-logger.checkRetention" -}}
+{{- $time := kindIs "float64" (last .) | ternary (int64 (last .)) (last .) | toString -}}
+{{- if and (regexMatch "^[0-9]+$" $time) (gt (float64 $time) 0.0) (lt (float64 $time) 60000.0) -}}
+{{- fail (printf "%s is %s: a retention below a minute needs a unit, such as %sd for days or %sms for milliseconds" (first .) $time $time $time) -}}
+{{- end -}}
+{{- end -}}
+
 {{/*
 Takes the root and the path of a value whose name ends with Bytes or Ms, and gives a whole number. The schema checks the form, but the
 range only of numbers, so the least and the greatest value may follow.
@@ -26,6 +34,7 @@ range only of numbers, so the least and the greatest value may follow.
 {{- $path := index . 1 -}}
 {{- $range := concat (slice . 2) (list 0 9007199254740991) -}}
 {{- $given := dig (first (splitList "." $path)) (last (splitList "." $path)) 0 (first .).Values.AsMap | default 0 -}}
+{{- if regexMatch "[.](retention|history)Ms$" $path }}{{ include "distributed-logger.checkRetention" (list $path $given) }}{{ end -}}
 {{- $exact := include (hasSuffix "Bytes" $path | ternary "distributed-logger.bytes" "distributed-logger.milliseconds") $given | float64 -}}
 {{- if or (lt $exact (float64 (index $range 0))) (gt $exact (float64 (index $range 1))) (and $exact (lt $exact 1.0)) -}}
 {{- fail (printf "%s is %v: expected %d to %d %s" $path $given (index $range 0) (index $range 1) (hasSuffix "Bytes" $path | ternary "bytes" "milliseconds")) -}}

@@ -55,7 +55,11 @@ export async function steadySoak(durationMs: number, random: Random): Promise<vo
   const budget = { name: 'pods.*', settings: { 'budget.bytes': BUDGET_BYTES_PER_MS * retentionMs } };
   const values = {
     logger: { topics: [...TOPICS, budget], extraEnv: [SMALL_SEGMENTS] },
-    bucket: { retentionMs, historyMs: Math.round(retentionMs / 4), backupMs: Math.round(retentionMs / 10) },
+    bucket: {
+      retentionMs: `${retentionMs}ms`,
+      historyMs: `${Math.round(retentionMs / 4)}ms`,
+      backupMs: Math.round(retentionMs / 10),
+    },
   };
   const installed = await install(values, cleanup);
   const { arena } = installed;

@@ -72,7 +72,7 @@ of logger.retentionBytes: with the collector's two fifths, that stays below the 
 {{- (and .Values.kafka.enabled .Values.kafka.topic) | default (include "distributed-logger.cluster" .) -}}
 {{- end -}}
 
-{{/* Fails for topics that the loggers would reject, where the schema cannot tell. The numbers are those of src/log. */}}
+{{/* Fails for topics that the loggers would reject, where the schema cannot tell, and for a likely slip in a retention. The numbers are those of src/log. */}}
 {{- define "distributed-logger.checkTopics" -}}
 {{- $names := dict -}}
 {{- $partitions := 0 -}}
@@ -85,6 +85,11 @@ of logger.retentionBytes: with the collector's two fifths, that stays below the 
 {{- end -}}
 {{- if and (hasSuffix "*" $topic.name) (or $topic.partitions (not (hasKey ($topic.settings | default dict) "budget.bytes"))) -}}
 {{- fail (printf "logger.topics: the pattern %q needs the setting budget.bytes, and must not set partitions" $topic.name) -}}
+{{- end -}}
+{{- range $setting, $value := $topic.settings -}}
+{{- if hasSuffix "retention.ms" $setting -}}
+{{- include "distributed-logger.checkRetention" (list (printf "logger.topics: %s of %q" $setting $topic.name) $value) -}}
+{{- end -}}
 {{- end -}}
 {{- if hasKey $names $topic.name -}}
 {{- fail (printf "logger.topics must not contain %q twice" $topic.name) -}}
