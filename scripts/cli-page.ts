@@ -227,7 +227,8 @@ go to stderr. With \`--json\`, each line of output is one JSON object:
 | \`members\`, \`members add\`, \`members remove\` | \`{"wanted", "members"}\`, see [Members](api.md#operations) |
 | \`topics\`, \`groups\` | \`{"topics"}\` and \`{"groups"}\`, as in the [API](api.md#topics) |
 | \`topics create\` | \`{"topics"}\`, with the topics that you named |
-| \`topics describe\`, \`topics alter\`, \`groups describe\`, \`groups reset\` | the topic or the group, as in the [API](api.md#topics) |
+| \`topics describe\`, \`topics alter\`, \`groups describe\` | the topic or the group, as in the [API](api.md#topics) |
+| \`groups reset\` | the group, and in \`undo\` the commands that restore its former offsets |
 | \`topics trim\` | \`{"topic", "partition", "first"}\` |
 | \`topics delete\`, \`groups delete\` | \`{"deleted", "declared"?}\` for each topic or group. A topic that is declared in the configuration is created again |
 | \`kafka check\` | \`{"topic", "leader", "security", "nodes"}\`; a node has \`node\`, \`address\` and \`problem\`, which is null if clients can use it |
@@ -260,6 +261,19 @@ With \`--json\`, they describe their effects only in that question or error. For
 | \`restore\` | fails unless the path is the data directory of a stopped logger | gives the directory another new uid |
 | \`restore --from\` | fails for a wrong URL, and creates no directory | asks for confirmation only if the source is different |
 | \`bucket export --take-over\` | fails if there is no such backup or table | changes nothing |
+
+### Commands that ask only if records are affected
+
+These commands ask in the same way, but only if they may delete stored records or skip unread ones. Otherwise, they need no \`--yes\`.
+
+| command | when it asks |
+| --- | --- |
+| \`topics alter\` | A tighter retention, a smaller or different budget, or more compaction [affects stored records](topic-settings.md#changes-that-delete-records). |
+| \`topics create\` | Existing topics name the new topic in \`budget.topic\`, and exceed its \`budget.bytes\`. |
+| \`topics trim\` | The partition has records below the offset. |
+| \`groups reset\` | The group moves forward in a topic in which it has offsets. Choosing where a group starts in another topic skips nothing. |
+| \`tail --group\` | The group has unread records, and \`--key\` or \`--grep\` may leave some out, or \`--from\` passes some in a partition without an offset. |
+| \`bucket export --retention\` | The table has days that are older than the retention. A scheduled export therefore needs \`--yes\`, which the chart passes. |
 
 ## Exit codes
 

@@ -148,8 +148,7 @@ export const HINTS: Readonly<Record<FailureCode, string>> = {
   'unknown-group': 'dlog groups lists the groups',
   'group-in-use': 'stop its members first: dlog groups describe GROUP shows them',
   'too-many-groups': 'delete groups that are not used: docs/reference/api.md#consumer-groups',
-  'default-topic':
-    'its oldest records are deleted by retention: see DLOG_RETENTION_BYTES and DLOG_RETENTION_MS',
+  'default-topic': 'to limit its size, give it a retention: see dlog topics alter --help',
   'too-many-topics': 'delete topics that are not used, or ask for fewer partitions',
   'topics-unsupported': 'finish the upgrade of all loggers first',
   'method-not-allowed': VERSIONS,
