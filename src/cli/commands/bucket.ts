@@ -262,6 +262,7 @@ export function exportTable(
     let done = 0;
     const progress = terminal.progress && new Progress(terminal.progress, { part: () => done });
     const problems: string[] = [];
+    let unconfirmed: string | null = null;
     try {
       if (invocation.options.takeOver) return await takeOver(context, stores, source, to);
       const place = isInBucket ? stores(to) : await tables.folderAt(to);
@@ -283,10 +284,12 @@ export function exportTable(
           done = part;
         },
       };
-      // A scheduled export passes --yes, and need not list the table once more.
-      if (retention < Infinity && !invocation.options.yes)
-        await confirmExpiry(context, await tables.expiredFiles(run));
-      for await (const result of tables.exportTable(run)) {
+      const mustAsk = retention < Infinity && !invocation.options.yes;
+      const effect = mustAsk ? expiryOf(await tables.expiredFiles(run)) : null;
+      // A scheduled export without --yes must still save the new records, which may soon leave the backups.
+      if (terminal.confirm === null) unconfirmed = effect;
+      else if (effect !== null) await confirm(context, { where: `the table ${to}`, effects: [effect] });
+      for await (const result of tables.exportTable(unconfirmed ? { ...run, retentionMs: Infinity } : run)) {
         terminal.progress?.write(ERASE_LINE);
         terminal.out(invocation.json ? jsonLine(result) : line(summaryOf(result)));
         problems.push(...result.problems);
@@ -303,20 +306,21 @@ export function exportTable(
       throw new CliError('bucket-failed', `the table lacks records: ${problems.join('; ')}`, {
         hint: 'see docs/reference/export.md#errors',
       });
+    if (unconfirmed)
+      throw new CliError(
+        'not-confirmed',
+        `the new records were exported, but --retention was not applied: it would ${unconfirmed}`,
+      );
   });
 }
 
-async function confirmExpiry(
-  context: CommandContext<ExportOptions>,
+function expiryOf(
   files: readonly { readonly from: number; readonly to: number; readonly date: string }[],
-): Promise<void> {
-  if (files.length === 0) return;
+): string | null {
+  if (files.length === 0) return null;
   const records = files.reduce((sum, { from, to }) => sum + to - from, 0);
   const dates = files.map(({ date }) => date).sort();
-  await confirm(context, {
-    where: `the table ${context.invocation.options.to}`,
-    effects: [`delete up to ${counted(records, 'record')} of the days from ${dates[0]} to ${dates.at(-1)}`],
-  });
+  return `delete up to ${counted(records, 'record')} of the days from ${dates[0]} to ${dates.at(-1)}`;
 }
 
 const summaryOf = ({ release, records, files, removed, backupTime, backupAgeMs }: Exported): string =>

@@ -133,7 +133,8 @@ test('restoring from a bucket, and shortening and taking over its table', async 
   const old = today.replace(/date=.*/, 'date=2020-01-31');
   await rename(today, old);
   const unasked = await expire();
-  assert.match(unasked.errors, /- delete up to 1 record of the days from 2020-01-31 to 2020-01-31/);
+  assert.match(unasked.errors, /would delete up to 1 record of the days from 2020-01-31 to 2020-01-31/);
+  assert.match(unasked.output, /: wrote 0 records/);
   assert.deepEqual([unasked.code, globSync(`${old}/*`).length], [64, 1]);
   assert.deepEqual([(await expire('--yes')).code, globSync(`${old}/*`)], [0, []]);
 
