@@ -12,6 +12,7 @@ export interface Break {
 
 export const BREAKS: readonly Break[] = [
   { note: 'waits for your choice', lost: { variables: /DLOG_AUTO_RESTORE is "true" by default/ } },
+  { note: 'Every field that names a Kubernetes object matches the whole name', lost: {} },
 ];
 
 export const lostIn = (list: string): RegExp[] => BREAKS.flatMap(({ lost }) => lost[list] ?? []);

@@ -1,6 +1,7 @@
 // The wrong results of the last release that today's code corrects. No other answer may differ. The list is emptied at each release.
 import type { Answer } from './answers.ts';
 import type { Input } from './generated.ts';
+import { WHOLE_NAMES } from './name-corrections.ts';
 
 export interface Correction {
   /** Words that describe it in CHANGELOG.md, under the newest "Fixes". */
@@ -15,4 +16,4 @@ export interface Correction {
   readonly keepsTheRest: (input: Input, before: Answer, now: Answer) => boolean;
 }
 
-export const CORRECTIONS: readonly Correction[] = [];
+export const CORRECTIONS: readonly Correction[] = [WHOLE_NAMES];

@@ -49,7 +49,8 @@ export function excluding(field: 'container' | 'pod', flag: string, expression: 
       'usage',
       `${flag} has ${JSON.stringify(expression)}: expected a regular expression for ${field} names`,
     );
-  return `NOT ${field}:/${expression}/`;
+  // stern's expression matches a part of a name, but a query's must match all of a container's name.
+  return `NOT ${field}:/${field === 'pod' ? expression : `.*(?:${expression}).*`}/`;
 }
 
 /** A name is that of a pod or of a workload. stern takes an expression, such as `.` or `^web-`. */

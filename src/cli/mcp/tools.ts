@@ -51,7 +51,7 @@ export const TOOLS: Readonly<Record<string, Tool>> = {
     description:
       'Start here, without arguments. Lists each workload that is broken, the most urgent first: its urgency, what is wrong, since when, its cause, a query for the tool search, and a place for the tool context.',
     input: SCOPE.extend({
-      query: text('Only terms that select workloads, such as workload:=cart'),
+      query: text('Only terms that select workloads, such as workload:cart'),
       since: text('Also lists the trouble that has ended since this age or time; by default 1h'),
       topic: text('A topic, or a prefix such as app-*; by default the topics with pod logs'),
       limit: count(1, ROWS_MAX, ROWS_MAX),

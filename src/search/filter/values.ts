@@ -11,6 +11,7 @@ import { invalidQuery, type Term } from '../query/syntax.ts';
 import { allOf, anyOf, MAYBE, needleOf, type Prefilter } from '../records/prefilter.ts';
 import { fold, hasPhrase, isLetterAt, type Word, wordsOf } from '../words.ts';
 import { Literal } from './literal.ts';
+import { isNameField, isReferenceField, namesInReference } from './name-fields.ts';
 import { watched } from './other-units.ts';
 
 export { type Quantity, quantityOf } from '../query/quantities.ts';
@@ -42,21 +43,30 @@ export const INSTRUCTIONS_MAX = 2000;
 
 const PLACEHOLDER = '\ufffd';
 
-/** A term must match the whole value of these fields, because a part of a name is another name: shop is not shop-staging. */
-const NAME_FIELDS: readonly Term['field'][] = ['level', 'service', 'namespace', 'cluster'];
-
 /** Throws LoggerError: invalid-query. */
 export function valueTestOf(term: Term): ValueTest {
-  const isName = NAME_FIELDS.includes(term.field);
+  if (isReferenceField(term.field) && term.kind !== 'range' && term.kind !== 'test')
+    return referenceTest(term);
+  return termTest(term, term.field === 'level' || isNameField(term.field));
+}
+
+/** In `Deployment/cart`, the term must match all of the kind, of the name, or of both. */
+function referenceTest(term: Term): ValueTest {
+  const part = termTest(term, false);
+  const whole = termTest(term, true);
+  const test = (value: string): boolean =>
+    part.test(value) && (namesInReference(value)?.some(whole.test) ?? true);
+  return { ...part, test, literal: null, onlyWord: undefined, cost: part.cost + whole.cost };
+}
+
+function termTest(term: Term, isName: boolean): ValueTest {
   switch (term.kind) {
     case 'text':
       if (term.field === null && term.origin !== undefined && !term.isWhole)
         return phraseTest(term.text, term.origin === 'pasted');
-      return textTest(
-        term.field === 'level' ? levelIn(term, term.text) : term.text,
-        isName || term.isWhole,
-        term.field,
-      );
+      if (term.field === 'level') return textTest(levelIn(term, term.text), true, term.field);
+      // A network is a range, and no part of a name.
+      return textTest(term.text, term.isWhole || (isName && networkTest(term.text) === null), term.field);
     case 'wildcard':
       return wildcardTest(term.parts.map(fold), isName || term.isWhole, term.position);
     case 'expression': {

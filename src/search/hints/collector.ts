@@ -16,7 +16,7 @@ import type { WalkParts } from '../scan/walk.ts';
 import { Diagnosis, HINTS_MAX, TERMS_MAX } from './diagnosis.ts';
 import type { Surveys } from './field-memory.ts';
 import { Probes, type Steps } from './probes.ts';
-import { explainHidden, explainSource, NAMED_SOURCES } from './sources.ts';
+import { explainHidden, explainName, isOnName } from './sources.ts';
 import { countNotCompared, explainRange } from './units.ts';
 import { ALWAYS_KNOWN, FieldCheck, mentionsIn } from './unknown-fields.ts';
 import { explainFatal, explainText, explainValue, explainWords } from './wording.ts';
@@ -31,12 +31,13 @@ async function* explainEmpty(diagnosis: Diagnosis, fields: FieldCheck, period: P
     diagnosis,
     terms.filter((term): term is FieldTerm => isSourceField(term.field ?? '')),
   );
+  for (const term of terms.filter(isOnName).slice(0, TERMS_MAX))
+    if (!diagnosis.isFull) yield* explainName(diagnosis, term);
   const named = terms.filter((term): term is FieldTerm => !ALWAYS_KNOWN.includes(term.field ?? 'message'));
   const unknown = new Set<string>();
   for (const term of named.slice(0, TERMS_MAX)) {
     if (unknown.has(term.field) || diagnosis.isFull) continue;
     const found = yield* fields.findField(term.field);
-    if (term.kind === 'text' && NAMED_SOURCES.includes(term.field)) yield* explainSource(diagnosis, term);
     if (found !== 'some') {
       unknown.add(term.field);
       yield* fields.explainField(term, found, diagnosis.text);

@@ -12,7 +12,8 @@ import { TestLogger } from '../../support/test-logger.ts';
 
 const as = (token, headers = {}) => ({ headers: { authorization: `Bearer ${token}`, ...headers } });
 const JSON_BODY = { 'content-type': 'application/json' };
-const linesIn = ({ text }) => [...new Set(text.match(/(?<=line of )[a-z-]+/g))].sort();
+/** A hint begins with "No line of". */
+const linesIn = ({ text }) => [...new Set(text.match(/(?<=(?<!No )line of )[a-z-]+/g))].sort();
 const EVERYTHING = ['default', 'orders', 'shop', 'shop-staging'];
 
 /** A log with the default topic, `orders` and the audit. `addPods` adds two namespaces. */

@@ -69,6 +69,12 @@ test('an erased line leaves its file once the log has overwritten it, and only t
   assert.deepEqual(await log.messages(), ['a', 'b', 'd']);
 });
 
+test('a query on a name finds no row of a longer name', async () => {
+  const log = await tableWith(['[pod/web-1/cart] a', '[pod/web-1/cart-worker] b']);
+  const found = async (query: string) => (await search(log, { query })).lines[0].offsets;
+  assert.deepEqual([await found('container:cart'), await found('container:cart*')], [[0], [0, 1]]);
+});
+
 test('a file that loses all its rows is neither a gap nor a loss, and no later file has an erased line', async () => {
   const log = await tableWith(['a'], ['hunter2'], ['b', 'hunter2']);
   log.append('hunter2');

@@ -17,7 +17,7 @@ const LINES = [
   json({ msg: 'old', rare: 'x', class: '2xx' }),
   json({ msg: 'deleted namespace:trial' }),
   json({ msg: 'read failed', err: 'java.net.SocketTimeoutException' }),
-  json({ msg: 'idle', latency: 0 }),
+  json({ msg: 'idle', latency: 0, node: 'rabbit on host', object: 'Deployment/mail-worker' }),
   json({
     level: 'error',
     app: 'cart',
@@ -66,6 +66,14 @@ const MISTAKEN = {
     [`pod:="${LONG}x" OR workload:="${LONG}x"`]: `pod:="${LONG}x" OR workload:="${LONG}"`,
     [`workload:=${LONG.replace('ex', 'xe')}`]: `workload:=${LONG}`,
     'container:=postgers': 'container:=postgres',
+    'workload:stack up': `workload:${LONG} up`,
+    'workload:"node-exporter"': `workload:"${LONG}"`,
+    'workload=exporter': `workload=${LONG}`,
+    'workload:prom*': `workload:${LONG}`,
+    'container:/gres/': 'container:postgres',
+    'service:kube': `service:${LONG}`,
+    'node:rabbit': null,
+    'object:mail': 'object:Deployment/mail-worker',
   },
   'hidden-field': {
     'cluster:pg-main': 'cluster_extracted:pg-main',
@@ -125,6 +133,9 @@ const CORRECT = [
   'TimeoutException namespace:shop',
   'err:=TimeoutException',
   'service:car',
+  'workload:=stack',
+  'workload:kube* nothing',
+  'nothing -workload:stack',
   'nothing -TimeoutException',
   'cluster:us',
   'namespace:shop nothing',
@@ -173,6 +184,15 @@ for (const isIndexed of [false, true])
       for (const query of CORRECT) assert.deepEqual((await ask(logger, query)).hints, [], query);
     });
   });
+
+it('a part of a name gets the whole name rather than a similar one, and the wildcard', async () => {
+  using logger = loggerOf(topicOf(['abandoned-cart', 'card'].map((workload) => json({ workload }))));
+  const [{ detail }] = (await ask(logger, 'workload:cart')).hints;
+  assert.equal(
+    detail,
+    'No line of the workload cart was found. Did you mean abandoned-cart? Only whole names match. To find every name that contains cart, write workload:*cart*.',
+  );
+});
 
 it('an empty topic has no unknown fields', async () => {
   using logger = loggerOf(topicOf([]));
