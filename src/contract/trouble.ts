@@ -44,6 +44,11 @@ const TROUBLE_ROW = object(
     },
     since: time('When it began'),
     orEarlier: { ...flag, description: 'It was already so in the oldest lines that were counted' },
+    partial: {
+      ...flag,
+      description:
+        'Only if the search was cut short before it had read what this row needs: `count` may be higher, and `since` earlier',
+    },
     ended: time('Only if it is over: about when it last occurred'),
     silentSince: time(
       'Only if its collector sends nothing, so that the row shows the last known state: since when',
@@ -54,7 +59,7 @@ const TROUBLE_ROW = object(
     rollout: time('The last rollout in the half hour before it began'),
     query: { ...text, description: 'Selects the lines that show it' },
   },
-  [...OPTIONAL_NAMES, 'ended', 'silentSince', 'cause', 'example', 'rollout'],
+  [...OPTIONAL_NAMES, 'partial', 'ended', 'silentSince', 'cause', 'example', 'rollout'],
 );
 export interface TroubleRow extends ValueOf<typeof TROUBLE_ROW> {}
 

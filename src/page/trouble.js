@@ -223,10 +223,12 @@ function rowsOfGroup(group) {
 
 /** @param {TroubleRow} row @param {boolean} isHidden */
 function rowOf(row, isHidden) {
-  const { kind, problem, since, orEarlier, ended, rollout, urgency, silentSince } = row;
+  const { kind, problem, since, orEarlier, partial, ended, rollout, urgency, silentSince } = row;
   const name = nameOf(row) || '(no workload)';
   const novelty = ended === undefined && row.new ? element('span', { className: 'new' }, 'new') : '';
-  const start = `${orEarlier ? 'before ' : ''}${shortMoment(since)}`;
+  const start = orEarlier
+    ? `before ${shortMoment(since)}`
+    : shortMoment(since) + (partial ? ' or earlier' : '');
   const when = ended === undefined ? `since ${start}` : `${start} to ${shortMoment(ended)}`;
   const rolloutOf = (/** @type {number} */ time) =>
     element(

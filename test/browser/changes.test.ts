@@ -178,6 +178,17 @@ describe('what changed, on the page', () => {
     await assertAccessible(page);
   });
 
+  it('says that a partial row may have begun earlier', async (t) => {
+    const page = await open(t, 'q=served&zone=utc');
+    await page.route('**/search/trouble?*', async (route) => {
+      const json = await (await route.fetch()).json();
+      Object.assign(json.trouble[0], { partial: true, orEarlier: false });
+      await route.fulfill({ json });
+    });
+    await search(page, 'namespace:broken');
+    await has(page, '#trouble li:has-text("or earlier") .name', ['broken/resizer']);
+  });
+
   it('does not look healthy when the answer is incomplete or fails', async (t) => {
     const page = await open(t, 'q=served');
     await page.route('**/search/trouble?*', async (route) => {

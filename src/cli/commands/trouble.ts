@@ -100,13 +100,13 @@ export const nameOf = ({
   [cluster, namespace, workload].filter(Boolean).join('/');
 
 function headingOf(row: TroubleRow): string {
-  const { problem, since, orEarlier, ended, rollout, silentSince } = row;
+  const { problem, since, orEarlier, partial, ended, rollout, silentSince } = row;
   const heading = [
     nameOf(row) || '(no workload)',
     `[${urgencyLabelOf(row)}]`,
     ended === undefined && row.new && '[new]',
     problem,
-    `since ${secondOf(since)}${orEarlier ? ' or earlier' : ''}`,
+    `since ${secondOf(since)}${orEarlier || partial ? ' or earlier' : ''}`,
     ended !== undefined && `until ${secondOf(ended)}`,
     rollout !== undefined && `after the rollout of ${secondOf(rollout)}`,
     silentSince !== undefined &&
@@ -115,8 +115,8 @@ function headingOf(row: TroubleRow): string {
   return heading.filter(Boolean).join('  ');
 }
 
-const causeLinesOf = ({ cause = 'was not read in time' }: TroubleRow): string[] =>
-  cause.split('\n').map((text, at) => `  ${at === 0 ? 'cause' : '     '}  ${text}`);
+const causeLinesOf = ({ cause }: TroubleRow): string[] =>
+  cause?.split('\n').map((text, at) => `  ${at === 0 ? 'cause' : '     '}  ${text}`) ?? [];
 
 function linesOf(row: TroubleRow, placeOf?: PlaceOf, withCause = true): string[] {
   const { example, query } = row;

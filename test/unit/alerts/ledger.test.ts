@@ -370,6 +370,19 @@ test('ended alerts are kept within a bound', () => {
   assert.equal(ledger.outgoing(NOW_MS + 2 * 3_600_000).resolved.length, 0);
 });
 
+test('the summary of a partial row gives its count and its start as bounds', () => {
+  const summaryOf = (more) =>
+    workloadAlertOf(row('cart', 'crash', { partial: true, ...more }), POLICY, NOW_MS).annotations.summary;
+  assert.match(
+    summaryOf({ problem: 'at least 4× exited with code 1' }),
+    /^shop\/cart exited at least 4 times with code 1 since [\d:]+ UTC or earlier$/,
+  );
+  assert.match(
+    summaryOf({ problem: 'at least 1× ran out of memory', rollout: NOW_MS }),
+    /^shop\/cart ran out of memory at least once since the rollout at [\d:]+ UTC or earlier$/,
+  );
+});
+
 test('the summary is one sentence', () => {
   const summaryOf = (kind: string, more) =>
     workloadAlertOf(row('cart', kind, more), POLICY, NOW_MS).annotations.summary;

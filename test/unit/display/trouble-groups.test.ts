@@ -48,6 +48,14 @@ function printed(isScreen: boolean, trouble = ROWS): string[] {
     .split('\n');
 }
 
+test('a partial row may have begun earlier, and a missing cause is left out', () => {
+  const row = rowOf('cart', undefined, { problem: 'at least 9 errors', partial: true });
+  assert.deepEqual(printed(false, [row]), [
+    'shop/cart  [warning]  at least 9 errors or earlier',
+    '  query  cart',
+  ]);
+});
+
 test('a terminal gets a database with its clients, and a pipe the plain order', () => {
   assert.deepEqual(printed(true), [
     'shop/mysql  [warning]  9 errors',

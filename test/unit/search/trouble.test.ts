@@ -2,7 +2,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import * as fc from 'fast-check';
-import { Scans } from '../../../src/search/trouble/scans.ts';
+import { Census } from '../../../src/search/trouble/census.ts';
+import { CutShort, Scans } from '../../../src/search/trouble/scans.ts';
 import { Timeline } from '../../../src/search/trouble/timeline.ts';
 import { Workloads } from '../../../src/search/trouble/workloads.ts';
 import type { PodStory } from '../../support/pod-story.ts';
@@ -324,6 +325,28 @@ describe('the list', () => {
     );
     assert.match(checked, /may be missing: time ran out/);
     assert.equal(title, 'At least 3 workloads in trouble now, 1 earlier');
+    assert.deepEqual(
+      trouble.map(({ partial, problem }) => [partial, problem.startsWith('at least ')]),
+      [[undefined, false], ...Array(3).fill([true, true])],
+    );
+  });
+
+  it('marks every row as partial if the counts were cut short, and none in a complete list', async (t) => {
+    using logger = loggerWith(stories);
+    const whole = (await troubleOf(logger)).trouble;
+    assert.ok(whole.every((row) => !('partial' in row) && !row.problem.includes('at least')));
+    const { countLevels } = Census.prototype;
+    t.mock.method(Census.prototype, 'countLevels', async function* () {
+      yield* countLevels.call(this);
+      throw new CutShort('time ran out');
+    });
+    const { trouble } = await troubleOf(logger);
+    assert.ok(trouble.length > 3);
+    for (const { workload, partial, problem, count, since, orEarlier } of trouble) {
+      const row = whole.find((one) => one.workload === workload);
+      assert.deepEqual([partial, count, since, orEarlier], [true, row.count, row.since, row.orEarlier]);
+      assert.equal(problem, count === 0 ? row.problem : row.problem.replace(/\d/, 'at least $&'));
+    }
   });
 
   it('reads no line of healthy workloads', async () => {
