@@ -35,16 +35,19 @@ test('the index of the last release contradicts no query and no value of a sourc
   assert.ok(queries.length > 100);
   for (const text of queries) one.check(queryOf(text), text);
   for (const field of SOURCE_NAMES) one.checkField(field);
-  assert.equal(one.check(queryOf('cluster:="pg-main"')), 0);
+  assert.equal(one.check(queryOf('cluster:="pg-main"')), 1);
 });
 
-for (const [writer, unsure] of Object.entries({ '0.11.0': 1, '0.12.0': 0 }))
+for (const writer of ['0.11.0', '0.12.0'])
   test(`the recorded index of ${writer} contradicts no query and no value of a source`, async () => {
     using one = await opened(blocksBy(writer, 'corpus')[0]);
     for (const text of queries) one.check(queryOf(text), text);
     for (const field of SOURCE_NAMES) one.checkField(field);
-    const message = "only an outdated block leaves a line's own field to its record";
-    assert.equal(one.check(queryOf('cluster:="pg-main"')), unsure, message);
+    assert.equal(
+      one.check(queryOf('cluster:="pg-main"')),
+      1,
+      "an outdated block leaves a line's own field to its record",
+    );
   });
 
 test("the last release's summary answers for a name unless a line's own field counts", async () => {

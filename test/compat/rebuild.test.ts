@@ -42,10 +42,10 @@ for (const name of OUTDATED_WRITERS)
     assert.deepEqual(filesOf(logger), rebuilt);
   });
 
-test('the blocks and objects of 0.11.0 are rebuilt once, also through a rollback', async (t) => {
+test('the blocks and objects of 0.12.0 are rebuilt once, also through a rollback', async (t) => {
   clockOf(t);
   using leader = memberOf(topicOf());
-  leader.inherit('0.11.0', 'uploaded');
+  leader.inherit('0.12.0', 'uploaded');
   await leader.start();
   assert.deepEqual(await leader.check(), AFFECTED);
   await leader.rebuild();

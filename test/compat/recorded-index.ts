@@ -25,9 +25,9 @@ interface RecordedIndex {
 }
 
 /** The releases with an earlier parser revision than today's. */
-export const OUTDATED_WRITERS = ['0.6.0', '0.7.0', '0.8.0', '0.9.0', '0.10.0', '0.11.0'];
+export const OUTDATED_WRITERS = ['0.6.0', '0.7.0', '0.8.0', '0.9.0', '0.10.0', '0.11.0', '0.12.0'];
 /** The releases with today's revision. A new revision moves them to the list above. */
-export const CURRENT_WRITERS = ['0.12.0'];
+export const CURRENT_WRITERS: readonly string[] = [];
 
 export const RECORDED: Readonly<Record<string, RecordedIndex>> = Object.fromEntries(
   [...OUTDATED_WRITERS, ...CURRENT_WRITERS].map((writer) => {

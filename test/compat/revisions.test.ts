@@ -3,12 +3,17 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
+import { encodeBatch, readHeader, stampTime } from '../../src/batch/index.ts';
 import { atOnce } from '../../src/lib/turns.ts';
 import { SIZES } from '../../src/search/blocks/layout.ts';
+import { USUAL_READING } from '../../src/search/fields/reading.ts';
 import { NO, spread, UNSURE, YES } from '../../src/search/filter/match-mask.ts';
 import { queryOf } from '../../src/search/filter/query.ts';
 import { BlockWriter } from '../../src/search/indexer/block-writer.ts';
 import { Records } from '../../src/search/records/records.ts';
+import { podOf } from '../support/collected-lines.ts';
+import { collectedBatches } from '../support/ingest.ts';
+import { Random, SEED } from '../support/random.ts';
 import { lastRelease } from '../support/releases.ts';
 import { indexed } from '../support/search-block.ts';
 import {
@@ -20,6 +25,7 @@ import {
   START_MS,
   sizes,
 } from '../support/search-model.ts';
+import { kubernetesLine, TRAVELLING_LINES } from '../support/travelling-lines.ts';
 import { blocksBy, CURRENT_WRITERS, inputsOf, opened, RECORDED, REREAD_LINES } from './recorded-index.ts';
 
 const MODULES = [
@@ -59,14 +65,15 @@ function check(one, queries, fields): void {
   for (const field of fields) one.checkField(field);
 }
 
-function checkAfterRollback(path, lines, queries): void {
+const formerEntriesOf = (lines) => lines.map((text) => former.entryOf(text, START_MS));
+
+function checkAfterRollback(path, entries, queries): void {
   using block = new former.OpenBlock(former.readBlock(path));
-  const entries = lines.map((text) => former.entryOf(text, START_MS));
   for (const text of queries) {
     const { filterBlock, matches } = former.queryOf(text);
-    const mask = spread(filterBlock({ block, isOver: () => false }), lines.length);
+    const mask = spread(filterBlock({ block, isOver: () => false }), entries.length);
     for (const [row, entry] of entries.entries())
-      assert.ok([matches(entry) ? YES : NO, UNSURE].includes(mask[row]), `${text} on ${lines[row]}`);
+      assert.ok([matches(entry) ? YES : NO, UNSURE].includes(mask[row]), `${text} on ${entry.text}`);
   }
   const summary = former.Summary.of(block);
   for (const field of ['level', 'service']) {
@@ -83,7 +90,7 @@ function checkAfterRollback(path, lines, queries): void {
       assert.deepEqual(
         value === null ? [] : [value],
         former.readerOf(field)(entry),
-        `${field} of ${lines[row]}`,
+        `${field} of ${entry.text}`,
       );
     }
   }
@@ -96,6 +103,23 @@ const REREAD_QUERIES = [
   ...['/^oslo$/', String.raw`/^oslo\)$/`, '/^%d$/', '/^cart$/', '/^1$/'],
   ...['node:=x', 'node:="x,"', 'node:*', 'node_extracted:=x', 'service:=cart', 'city:="oslo,"', 'city:*'],
 ];
+
+const TRAVELLING_QUERIES = [
+  ...['level:error', 'level:info', 'level:warn', 'level:*', 'NOT level:*', 'level:>=warn', 'error', 'info'],
+  ...['item:=Shirt', 'item:*', 'city:=oslo', 'city:*', 'err:timeout', 'message:pulling'],
+];
+
+/** As text, and from a pod in both formats. */
+function batchesWith(lines): Buffer[] {
+  const collected = lines.map((line) => ({
+    resource: podOf('shop', 'cart-0'),
+    nanos: BigInt(START_MS) * 1_000_000n,
+    line,
+  }));
+  const batches = [true, false].flatMap((takesLines) => collectedBatches(collected, takesLines));
+  for (const batch of batches) stampTime(batch, START_MS, 1);
+  return [encodeBatch(inputsOf(lines), { timestampMs: START_MS, producer: null }), ...batches];
+}
 
 for (const [name, versions] of Object.entries({
   'the last release has written': { writtenBy: former },
@@ -116,7 +140,7 @@ for (const [name, versions] of Object.entries({
           const queries = [...random, ...WRITTEN_QUERIES];
           using one = await indexed(inputsOf(lines), { ...given, ...versions, joinedRows: 12 });
           check(one, queries, FIELDS);
-          checkAfterRollback(one.block.head.path, lines, queries);
+          checkAfterRollback(one.block.head.path, formerEntriesOf(lines), queries);
         },
       ),
       RUNS,
@@ -127,8 +151,21 @@ for (const [name, versions] of Object.entries({
     for (const lines of [REREAD_LINES, ...REREAD_LINES.map((one) => ['plain', one, 'plain'])]) {
       using one = await indexed(inputsOf(lines), { ...versions, joinedRows: 2 });
       check(one, REREAD_QUERIES, REREAD_FIELDS);
-      checkAfterRollback(one.block.head.path, lines, REREAD_QUERIES);
+      checkAfterRollback(one.block.head.path, formerEntriesOf(lines), REREAD_QUERIES);
     }
+  });
+
+  test(`both versions are right about the lines that 0.12.0 reads by their way in, in a block that ${name}`, async () => {
+    const random = new Random(SEED);
+    const shaped = Array.from({ length: 300 }, () => kubernetesLine(random));
+    for (const lines of [shaped, ...TRAVELLING_LINES.map((one) => ['plain', one, 'plain'])])
+      for (const batch of batchesWith(lines)) {
+        using one = await indexed(batch, { ...versions, joinedRows: Math.ceil(lines.length / 2) });
+        check(one, TRAVELLING_QUERIES, REREAD_FIELDS);
+        const records = await former.Records.of(batch, readHeader(batch, 0), USUAL_READING);
+        const entries = lines.map((_, at) => records.entryAt(at));
+        checkAfterRollback(one.block.head.path, entries, TRAVELLING_QUERIES);
+      }
   });
 }
 
@@ -139,13 +176,6 @@ for (const writer of ['0.11.0', '0.12.0'])
       check(one, REREAD_QUERIES, REREAD_FIELDS);
     }
   });
-
-// Stored data: 0.12.0 wrote columns that made 0.11.0 read these records after a rollback.
-test('the rollback columns of 0.12.0 cost no read', async () => {
-  using one = await opened(blocksBy('0.12.0', 'reread')[0]);
-  for (const text of ['level:error', 'user:*', 'item:Blue'])
-    assert.equal(one.check(queryOf(text), text), 0, text);
-});
 
 test('an outdated block answers words and sources, and the records decide every other field', async () => {
   // Its lines are `INFO paid n=1` and `sent`, from the pod web-1.

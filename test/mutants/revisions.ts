@@ -3,6 +3,7 @@ import { mutantsOf, unit } from './faults.ts';
 
 const ARCHIVER = 'src/search/indexer/archiver.ts';
 const BLOCK = 'src/search/blocks/block.ts';
+const ROLLBACK = 'src/search/indexer/rollback.ts';
 const versions = { tests: ['test/compat/revisions.test.ts'] };
 const rebuild = { tests: ['test/compat/rebuild.test.ts'] };
 
@@ -23,6 +24,30 @@ export const REVISION_MUTANTS = mutantsOf({
     BLOCK,
     'mayLack && found.pages === 0',
     'false',
+    versions,
+  ],
+  'the last release trusts a level that it reads differently': [
+    ROLLBACK,
+    'marks[row] || code',
+    'code',
+    versions,
+  ],
+  'the last release trusts the level of a line with a shape': [
+    'src/search/indexer/block-writer.ts',
+    'this.#rollback.mark(this.#row);',
+    ';',
+    versions,
+  ],
+  'a join drops the marks for the last release': [
+    ROLLBACK,
+    'this.#marks.set(marks, firstRow);',
+    '',
+    versions,
+  ],
+  'the last release misses the fields that it finds in a message': [
+    ROLLBACK,
+    'isPlain ? []',
+    'true ? []',
     versions,
   ],
   'an exception overrules the level before it': [

@@ -1,6 +1,6 @@
 // The level of a text line, where its head does not give it: that of a failure, of a PHP-FPM worker, or behind an escape sequence.
 import { LEVELS, type Level } from '../../contract/search.ts';
-import { withoutEscapes } from './colours.ts';
+import { withoutColours, withoutEscapes } from './colours.ts';
 import type { Entry } from './entry.ts';
 import { isFailure } from './failures.ts';
 import { addLayer, contextOf } from './layers.ts';
@@ -35,8 +35,15 @@ function inferredLevelOf(level: Level | null, message: string): Level | null {
   return isFailure(level, message) ? 'error' : level;
 }
 
-export function inferLevel(entry: Entry): void {
+/** The message without the space at the end of its line. Only lines that no shipper has wrapped still have that. */
+export function trimmedMessageOf({ message, text }: Entry): string {
+  const trimmed = message.trimEnd();
+  return trimmed.length < message.length && withoutColours(text).endsWith(message) ? trimmed : message;
+}
+
+/** `message` is that of `trimmedMessageOf`. */
+export function inferLevel(entry: Entry, message: string): void {
   entry.statedLevel = entry.level;
-  const level = entry.syntax === null ? inferredLevelOf(entry.level, entry.message) : entry.level;
+  const level = entry.syntax === null ? inferredLevelOf(entry.level, message) : entry.level;
   if (level !== entry.level && entry.values.includes(entry.message)) entry.level = level;
 }

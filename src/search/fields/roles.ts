@@ -114,26 +114,44 @@ function levelIn(name: string, value: string, dialect: Dialect): Level | null {
   return levelOf(value) ?? (name === 'level' ? numberedLevelOf(value) : null);
 }
 
-/** Kubernetes' JSON has no level. An info has the verbosity `v`, and an error has none. go-kit's lines differ in their time. */
-function kubernetesLevelOf(known: ReadonlyMap<string | undefined, string | undefined>): Level | null {
-  if (!known.has('msg') || known.has('level') || !/^[\d.]+$/.test(known.get('ts') ?? '')) return null;
-  if (known.has('v')) return 'info';
-  return known.get('caller')?.includes('.go:') || !['', 'null', undefined].includes(known.get('err'))
-    ? 'error'
-    : null;
-}
-
 // The known names of the line in `rolesOf`, and their places. Reused, since it runs for every line.
 const found: Known[] = [];
 const fields: number[] = [];
 
-/** The roles among the fields from `from` on. */
+/** Gives the last value of a field. */
+type Read = (name: string) => string | undefined;
+
+const readerOfFound =
+  ({ names, values }: Fields, count: number): Read =>
+  (name) => {
+    for (let at = count - 1; at >= 0; at -= 1)
+      if (names[fields[at] as number] === name) return values[fields[at] as number];
+    return undefined;
+  };
+
+/**
+ * Kubernetes' JSON has no level. An info has the verbosity `v`, and an error has none. go-kit's lines differ in their time. The result
+ * counts only if `ts` is the time of the line.
+ */
+export function kubernetesLevelOf(read: Read): Level | null {
+  const time = read('ts');
+  if (time === undefined || !/^[\d.]+$/.test(time)) return null;
+  if (read('msg') === undefined || read('level') !== undefined) return null;
+  if (read('v') !== undefined) return 'info';
+  return read('caller')?.includes('.go:') || !['', 'null', undefined].includes(read('err')) ? 'error' : null;
+}
+
+/** For `rolesOf`, where only the level is needed. */
+export const WITHOUT_TIME = { nearMs: 0, zone: null, isTimeFixed: true };
+
+/** The roles among the fields from `from` on. `isTimeFixed` only saves the work of parsing a time: no other role may depend on it. */
 export function rolesOf(
-  { names, values }: Fields,
+  line: Fields,
   from: number,
   around: Surroundings & { readonly isTimeFixed: boolean },
   isProse = false,
 ): Roles {
+  const { names, values } = line;
   let dialect = NO_DIALECT;
   let hasOwnMessage = false;
   let count = 0;
@@ -157,7 +175,6 @@ export function rolesOf(
     isTransport: dialect.isTransport === true,
   };
   let levelRank = roles.level === null ? NO_RANK : 0;
-  let timeRank = NO_RANK;
   let messageRank = NO_RANK;
   for (let at = 0; at < count; at += 1) {
     const { role, rank: usualRank, isInBody } = found[at] as Known;
@@ -166,18 +183,12 @@ export function rolesOf(
     const field = fields[at] as number;
     const name = names[field] as string;
     const value = values[field] as string;
-    const rank = name === dialect.level || name === dialect.time || name === dialect.message ? -1 : usualRank;
+    const rank = name === dialect.level || name === dialect.message ? -1 : usualRank;
     if (role === 'level' && rank < levelRank) {
       const level = levelIn(name, value, dialect);
       if (level === null) continue;
       roles.level = level;
       levelRank = rank;
-    } else if (role === 'time' && rank < timeRank && !around.isTimeFixed) {
-      const timeMs = timeOf(value, around);
-      if (timeMs === null) continue;
-      roles.timeMs = timeMs;
-      roles.timeField = field;
-      timeRank = rank;
     } else if (role === 'service' && rank < roles.serviceRank) {
       if (value === '' || value.length > SERVICE_CHARS_MAX) continue;
       roles.serviceField = field;
@@ -187,7 +198,21 @@ export function rolesOf(
       messageRank = rank;
     }
   }
-  if (roles.level === null && roles.messageField >= 0 && names[roles.timeField] === 'ts')
-    roles.level = kubernetesLevelOf(new Map(fields.slice(0, count).map((at) => [names[at], values[at]])));
+  const unstated =
+    roles.level === null && roles.messageField >= 0 ? kubernetesLevelOf(readerOfFound(line, count)) : null;
+  if (around.isTimeFixed && unstated === null) return roles;
+  let timeRank = NO_RANK;
+  for (let at = 0; at < count; at += 1) {
+    const { role, rank: usualRank, isInBody } = found[at] as Known;
+    if (role !== 'time' || (isInBody && hasOwnMessage)) continue;
+    const field = fields[at] as number;
+    const rank = names[field] === dialect.time ? -1 : usualRank;
+    const timeMs = rank < timeRank ? timeOf(values[field] as string, around) : null;
+    if (timeMs === null) continue;
+    roles.timeMs = timeMs;
+    roles.timeField = field;
+    timeRank = rank;
+  }
+  if (unstated !== null && names[roles.timeField] === 'ts') roles.level = unstated;
   return roles;
 }

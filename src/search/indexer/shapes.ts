@@ -5,14 +5,16 @@
 //
 // The parser reads one sample of each shape, so it alone knows what the fields mean. A line has the shape if its other bytes are the same,
 // and each hole has a plain value. Any other line, such as one with an escape, goes to the parser.
+import type { Level } from '../../contract/search.ts';
 import { BoundedCache, remembered } from '../../lib/bounded-cache.ts';
 import { areSame, type ByteView } from '../byte-view.ts';
 import type { Entry } from '../fields/entry.ts';
 import type { Origin } from '../fields/origin.ts';
 import { compactEntryOf } from '../fields/parse.ts';
 import { USUAL_READING } from '../fields/reading.ts';
-import { mayBeLevel } from '../fields/roles.ts';
+import { kubernetesLevelOf, mayBeLevel, mayBeTime, rolesOf, WITHOUT_TIME } from '../fields/roles.ts';
 import { copiesOf } from '../fields/source.ts';
+import { timeOf } from '../fields/times.ts';
 import { levelWithTrace } from '../fields/traces.ts';
 import { hasLongWord } from '../words.ts';
 import { type Hole, holeEnd } from './holes.ts';
@@ -24,6 +26,8 @@ export interface Shape {
   readonly fields: readonly number[];
   /** -1 if the lines have no message. */
   readonly messageHole: number;
+  /** The lines state no level, so their values may give them one. A line has the shape only if that is the sample's. */
+  readonly mayBeOfKubernetes: boolean;
 }
 
 /** Fixed text, and the hole after it. Null for the end of the line. */
@@ -51,8 +55,8 @@ const TRIE_BYTES_MAX = CACHE_BYTES_MAX / 8;
 const BYTES = { shape: 1000, field: 500, character: 3 } as const;
 const FIRST_SAMPLE_VALUE = 7_300_100;
 
-/** Printable ASCII without a backslash. No prefix of formats.ts fits a line of pairs that begins with a letter. */
-const PLAIN_LINE = /^[{a-z][ -[\]-~]*$/i;
+/** Printable ASCII without a backslash, or a space at the end. No prefix of formats.ts fits a line of pairs that begins with a letter. */
+const PLAIN_LINE = /^[{a-z][ -[\]-~]*(?<! )$/i;
 /** The group is a value, with its quotes. */
 const VALUES = { json: /"[^"]*" *:|("[^"]*"|[\w.+-]+)/g, logfmt: /=("[^"]*"|\S*)/g } as const;
 
@@ -75,12 +79,29 @@ export function shapeOf(origin: Origin, page: ByteView, from: number, to: number
   if (shape === null) return null;
   const { messageHole, sample } = shape;
   const hasMessage = messageHole >= 0;
-  const message = hasMessage
-    ? page.bytes.toString('latin1', holeBounds[2 * messageHole], holeBounds[2 * messageHole + 1])
-    : page.bytes.toString('latin1', from, to);
+  const message = hasMessage ? textIn(messageHole, page) : page.bytes.toString('latin1', from, to);
   // The parser looks for JSON and for a crash in a message. A line without one may be repeated by an attribute.
   const hasMore = hasMessage ? message[0] === '{' : origin.values.includes(message);
-  return hasMore || levelWithTrace(sample.level, message) !== sample.level ? null : shape;
+  if (hasMore || levelWithTrace(sample.level, message) !== sample.level) return null;
+  return !shape.mayBeOfKubernetes || unstatedLevelOf(shape, page) === sample.level ? shape : null;
+}
+
+const textIn = (hole: number, { bytes }: ByteView): string =>
+  bytes.toString('latin1', holeBounds[2 * hole], holeBounds[2 * hole + 1]);
+
+/** The level that the parser takes from the values of the line. */
+function unstatedLevelOf(
+  { sample: { names, values }, fields, messageHole }: Shape,
+  page: ByteView,
+): Level | null {
+  const time = textIn(fields.indexOf(names.indexOf('ts')), page);
+  const level = kubernetesLevelOf((name) => {
+    if (name === 'ts') return time;
+    const field = names.lastIndexOf(name);
+    const hole = fields.indexOf(field);
+    return field < 0 ? undefined : hole < 0 || hole === messageHole ? values[field] : textIn(hole, page);
+  });
+  return level !== null && timeOf(time, WITHOUT_TIME) !== null ? level : null;
 }
 
 function find(root: readonly Node[], { view }: ByteView, from: number, to: number): Shape | null {
@@ -113,7 +134,7 @@ export function learnShape(origin: Origin, entry: Entry): void {
   const key = misses === 0 ? keyOf(origin) : null;
   if (key === null || !PLAIN_LINE.test(text)) return;
   const { pieces, fields } = cut(entry, syntax);
-  const shape = sampled(origin, pieces, fields);
+  const shape = sampled(origin, entry, pieces, fields);
   const known = roots.get(key);
   const root =
     known !== undefined && known.sizeBytes < TRIE_BYTES_MAX ? known : { children: [], sizeBytes: 0 };
@@ -145,7 +166,12 @@ function cut({ text, names }: Entry, syntax: 'json' | 'logfmt'): { pieces: Piece
 }
 
 /** Null unless the parser finds exactly one layer in the sample, and each hole's number as the value of its field. */
-function sampled(origin: Origin, pieces: readonly Piece[], fields: readonly number[]): Shape | null {
+function sampled(
+  origin: Origin,
+  entry: Entry,
+  pieces: readonly Piece[],
+  fields: readonly number[],
+): Shape | null {
   const numbers = fields.map((_, hole) => String(FIRST_SAMPLE_VALUE + hole));
   const line = pieces.map(({ text }, hole) => text + (numbers[hole] ?? '')).join('');
   const sample = compactEntryOf(line, origin, 0, null, USUAL_READING);
@@ -155,7 +181,11 @@ function sampled(origin: Origin, pieces: readonly Piece[], fields: readonly numb
     fields.every((field, hole) => sample.values.indexOf(numbers[hole] as string) === field) &&
     (messageHole >= 0 || sample.message === line) &&
     !hasLongWord(line, sample.names);
-  return isUnderstood ? { sample, fields, messageHole } : null;
+  const mayBeOfKubernetes = sample.level === null && fields.includes(sample.names.indexOf('ts'));
+  // Of several times, only the parser knows which is the line's.
+  if (!isUnderstood || (mayBeOfKubernetes && sample.names.filter(mayBeTime).length > 1)) return null;
+  if (mayBeOfKubernetes) sample.level = sample.statedLevel = rolesOf(entry, 0, WITHOUT_TIME).level;
+  return { sample, fields, messageHole, mayBeOfKubernetes };
 }
 
 /** False if the trie has the shape already, or has no room for it. */

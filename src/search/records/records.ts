@@ -26,7 +26,7 @@ const ORIGINS_MAX = 1024;
 export class Records implements Disposable {
   readonly count: number;
   readonly #table: Table;
-  readonly #reading: Reading;
+  readonly reading: Reading;
   readonly #origins = new Map<LineLabels, Origin | null>();
   #sieves: Table['sieves'];
   readonly #pageSieves = new Map<Needle, Sieve>();
@@ -42,7 +42,7 @@ export class Records implements Disposable {
   private constructor(table: Table, count: number, reading: Reading) {
     this.#table = table;
     this.count = count;
-    this.#reading = reading;
+    this.reading = reading;
     this.#sieves = this.hasPattern ? undefined : table.sieves;
   }
 
@@ -53,7 +53,7 @@ export class Records implements Disposable {
 
   /** True if the topic has its own pattern for lines. */
   get hasPattern(): boolean {
-    return this.#reading.match !== null;
+    return this.reading.match !== null;
   }
 
   /** The log time of the first record at `offset` or above, or else of the last one. */
@@ -176,7 +176,7 @@ export class Records implements Disposable {
         ? entryOf(
             this.#textAt(recordIndex),
             this.recordMsAt(recordIndex),
-            this.#reading,
+            this.reading,
             this.#table.headersAt(recordIndex),
           )
         : this.#compactEntryAt(recordIndex, labels);
@@ -194,7 +194,7 @@ export class Records implements Disposable {
       origin,
       timeMs,
       this.#table.nanosAt(recordIndex),
-      this.#reading,
+      this.reading,
     );
   }
 
@@ -205,7 +205,7 @@ export class Records implements Disposable {
       this.originAt(recordIndex) as Origin,
       this.timeMsAt(recordIndex),
       null,
-      this.#reading,
+      this.reading,
     );
   }
 
@@ -214,8 +214,8 @@ export class Records implements Disposable {
     const timeMs = this.#table.timeMsAt(recordIndex);
     const time = timeTextOf(timeMs, this.#table.nanosAt(recordIndex));
     const origin = this.originAt(recordIndex);
-    if (origin !== null) return compactEntryOf(text, origin, timeMs, time, this.#reading);
-    const entry = entryOf(jsonFormOf(labels, time, text), this.recordMsAt(recordIndex), this.#reading);
+    if (origin !== null) return compactEntryOf(text, origin, timeMs, time, this.reading);
+    const entry = entryOf(jsonFormOf(labels, time, text), this.recordMsAt(recordIndex), this.reading);
     entry.text = text;
     return entry;
   }

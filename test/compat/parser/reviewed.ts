@@ -12,4 +12,11 @@ export interface Difference {
 }
 
 /** By its description, whether each kind covers a difference. */
-export const KINDS: Readonly<Record<string, (difference: Difference) => boolean>> = {};
+export const KINDS: Readonly<Record<string, (difference: Difference) => boolean>> = {
+  'a failure is an error although its line ends with space': ({ sample, field, before, now }) =>
+    field === 'level' &&
+    before === null &&
+    now === 'error' &&
+    sample.nature === 'failure' &&
+    /\s$/.test(sample.line),
+};

@@ -15,6 +15,7 @@ import { indexed } from '../../support/search-block.ts';
 import { loggerOf } from '../../support/search-engine.ts';
 import { ModelTopic } from '../../support/search-model.ts';
 import { checkShape, originFor, SHAPED_LINES, teach } from '../../support/shapes.ts';
+import { KUBERNETES_ERROR } from '../../support/travelling-lines.ts';
 
 const PIECES = [...'"\\ ={}[],:-.e7xä\n\t\u00a0', '', 'null', 'error', '\u001b[0m', 'Aborted', '{}', ' a=b'];
 
@@ -122,4 +123,12 @@ test('an id that rows repeat is found in each of their parts', async () => {
   using one = await indexed(records, { partBytes: 30, budgetBytesMin: 50_000 });
   assert.ok(one.block.columnsOf('message')[0].layout.hasPlaceholders);
   for (const id of ids) assert.ok(one.check(queryOf(id), id) < 20);
+});
+
+test("a line in Kubernetes' format has a shape only if its values give the level of that shape", () => {
+  const origin = teach(KUBERNETES_ERROR);
+  const fits = (line: string) => checkShape(origin, Buffer.from(line));
+  assert.ok(fits(KUBERNETES_ERROR.replace('timeout', 'refused')));
+  assert.ok(!fits(KUBERNETES_ERROR.replace('x.go', 'x.py').replace('timeout', 'null')));
+  assert.ok(!fits(KUBERNETES_ERROR.replace('1580306777.04728', '17')));
 });
