@@ -68,7 +68,7 @@ const SLOW_UNITS = [
   'test/unit/scripts/attempts.test.ts',
   'test/unit/bucket/s3-store.test.ts',
   'test/unit/{api/loki,cli}/pod-logs.test.ts',
-  'test/unit/api/{search-source,search-incident,request/access,loki/queries,loki/tail}.test.ts',
+  'test/unit/api/{search-source,search-incident,ways-in,request/access,loki/queries,loki/tail}.test.ts',
   'test/unit/cleaner/{size-expiry,merger}.test.ts',
   'test/unit/cli/{commands,kube/kube-loggers}.test.ts',
   'test/unit/search/costly.test.ts',

@@ -7,6 +7,7 @@ const WRITER = 'src/search/indexer/fields-writer.ts';
 const GROUPS = 'src/search/filter/named-groups.ts';
 const compared = { tests: ['test/compat/parser.test.ts'] };
 const corrected = unit('search/corrected');
+const ways = unit('api/ways-in');
 const groups = unit('search/named-groups');
 
 export const PARSER_MUTANTS = mutantsOf({
@@ -49,6 +50,18 @@ export const PARSER_MUTANTS = mutantsOf({
     '[inCaptured, inStored]',
     '[inCaptured, syntax]',
     groups,
+  ],
+  "parser: a collected line in Kubernetes' format has no level": [
+    'src/search/fields/roles.ts',
+    'around.isTimeFixed && unstated === null',
+    'around.isTimeFixed',
+    ways,
+  ],
+  'parser: a shape gives its level to all lines that state none': [
+    'src/search/indexer/shapes.ts',
+    '!shape.mayBeOfKubernetes ||',
+    'true ||',
+    ways,
   ],
   'parser: a group hides the field that its term searches': [GROUPS, 'name === term.field', 'false', groups],
 });
