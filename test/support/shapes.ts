@@ -13,6 +13,7 @@ export const SHAPED_LINES = [
   '{"msg":"first","msg":"second","@t":"2026-01-31T12:00:00Z"}',
   'ts=2026-01-31T12:00:00Z level=debug msg="card 12 declined" empty= url=/a?b=c',
   `msg=started  digest=${'ab12'.repeat(10)}`,
+  '{"ts":1580306777.04728,"caller":"x.go:1","msg":"Failed to sync","err":"timeout"}',
 ];
 
 export const originFor = (service: string, fields = {}): Origin =>
