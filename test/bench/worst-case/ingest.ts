@@ -91,6 +91,8 @@ export const INGEST_CASES: readonly WorstCase[] = [
   shipped('otlp-json-wide-records', JSON_TYPE, (scale) =>
     jsonRequest(
       listOf(`{"timeUnixNano":1769860800000000001,"attributes":[${Array(WIDEST).fill('{}')}]}`, scale),
+      // With a record that has no time, each equal request is stored again.
+      {},
     ),
   ),
   shipped('otlp-json-nested', JSON_TYPE, (scale) => jsonRequest(`{"other":${nested(scale)}}`)),

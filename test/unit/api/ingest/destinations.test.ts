@@ -40,6 +40,9 @@ async function startPods(t: TestContext, topics: Record<string, object> = {}) {
   };
 }
 
+/** With equal times, a second request would be a retry. */
+const earlier = (lines: CollectedLine[]) => lines.map((line) => ({ ...line, nanos: line.nanos - 1n }));
+
 test('a compact record has the line, its pod and its time, and the log stores the resource once', async (t) => {
   const { api, post, rows } = await startPods(t);
   await post([lineOf('shop', 'one'), lineOf('shop', 'two')], 'pods');
@@ -121,7 +124,7 @@ test('a compacted topic refuses lines, of which it would keep one for each conta
 test('a request that one of its topics refuses stores nothing, so its repeat stores each line once', async (t) => {
   const { api, post, values } = await startPods(t);
   const lines = ['shop', 'data', 'web'].map((namespace) => lineOf(namespace, 'one'));
-  await post(lines);
+  await post(earlier(lines));
   const { topics } = api.service;
   // The second topic is deleted after the request has found it, while it waits for the third.
   t.mock.method(topics, 'routeIfExists').mock.mockImplementationOnce(() => undefined, 2);
@@ -154,7 +157,7 @@ test('the new topics of one request are created together, and known ones are not
     return route(...given).finally(() => waiting--);
   });
   const lines = Array.from({ length: 120 }, (_, at) => lineOf(at === 0 ? 'no name' : `n${at}`, `${at}`));
-  await post(lines);
+  await post(earlier(lines));
   assert.equal(most, 100);
   mock.resetCalls();
   const lookups = t.mock.method(topics, 'routeIfExists').mock;

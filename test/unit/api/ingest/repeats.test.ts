@@ -68,10 +68,10 @@ for (const format of ['line', 'json']) {
     test('differs from equal lines that were read again, or that another or no sender names', async (t) => {
       const { post, store, stored, failOver } = await setUp(t, format);
       const body = requestOf(numbered(1));
-      for (const sender of ['a', 'b', '', '']) await post(body, { 'dlog-sender': sender });
+      for (const sender of ['a', 'b', '']) await post(body, { 'dlog-sender': sender });
       await failOver();
       await store(numbered(1));
-      assert.equal((await stored()).length, 5);
+      assert.equal((await stored()).length, 4);
     });
 
     for (const isFailover of [true, false])
