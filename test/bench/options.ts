@@ -26,7 +26,7 @@ const USAGE = `usage: npm run bench -- WORK [--json] [flags]
   fill        [--mebibytes N] [--logs FOLDER]                a volume that ingest fills, beside VictoriaLogs; the default of 8 GiB takes two to three hours
   erase       [--mebibytes N] [--members N] [--logs FOLDER]  dlog erase of 100,000 lines all over a log of this size, beside appends
   growth      [--megabytes N] [--logs FOLDER]                searches in a log of ten times the size, and a rebuild of its index
-  repeats     [--megabytes N] [--logs FOLDER]                what it costs to store each of the collectors' lines once
+  repeats     [--megabytes N] [--logs FOLDER]                the cost of OTLP requests with and without Dlog-Sender
   silent      [--megabytes N] [--topics N] [--seconds N] [--runs N] [--memory MIB]   1,000 living namespaces and N silent ones, against 40,
                                                              beside consumers, backups and searches; needs Java and Python
   trouble     [--megabytes N] [--logs FOLDER]                the list of workloads in trouble, with N MB in two hours and with a tenth

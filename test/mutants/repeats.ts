@@ -1,10 +1,13 @@
-// Faults in storing a collector's lines once.
+// Faults in storing the lines of a retried request once.
+// biome-ignore-all lint/suspicious/noTemplateCurlyInString: these texts are source code
 import { type Faults, mutantsOf, unit } from './faults.ts';
 
 const ATTEMPT = 'src/api/ingest/repeats/attempt.ts';
 const CONTAINER = 'src/api/ingest/repeats/container.ts';
+const FORWARDER = 'src/api/leader/forwarder.ts';
 const INGEST = 'src/api/ingest/ingest.ts';
 const INHERITED = 'src/api/ingest/repeats/inherited.ts';
+const OTLP = 'src/api/ingest/otlp/index.ts';
 const RECEIPTS = 'src/api/ingest/repeats/receipts.ts';
 const SENDERS = 'src/api/ingest/repeats/senders.ts';
 const SIGNATURE = 'src/api/ingest/repeats/signature.ts';
@@ -13,6 +16,7 @@ const TAILS = 'src/api/ingest/repeats/tails.ts';
 const repeats = unit('api/ingest/repeats');
 const tails = unit('api/ingest/tails');
 const pushes = unit('api/loki/repeats');
+const unnamed = unit('api/ingest/repeats-unnamed');
 const twins = unit('api/ingest/repeats-twins');
 
 const FAULTS: Faults = {
@@ -33,8 +37,29 @@ const FAULTS: Faults = {
     repeats,
   ],
   'a request outlasts its epoch': [INGEST, 'attempt.parts.epoch !== service.cluster.epoch', 'false', repeats],
-  'a push without times counts as a retry': [SENDERS, 'if (!hasUntimed) ', '', pushes],
+  'a push without times counts as a retry': [ATTEMPT, 'if (this.hasUntimed)', 'if (false)', pushes],
   'deleted records cancel a push': [SENDERS, 'lastOffset >= log.offsets.first', 'lastOffset >= 0', pushes],
+  'OTLP without times counts as a retry': [OTLP, 'if (!isSet(time))', 'if (false)', unnamed],
+  'a zero in protobuf is a time': [OTLP, ' && !time?.isZero?.()', '', unnamed],
+  'equal requests without times wait': [SENDERS, 'if (attempt.hasUntimed) endTurn();', '', unnamed],
+  'OTLP shares the memory of pushes': [SENDERS, 'unnamed[format]', 'unnamed.loki', unnamed],
+  'a deleted topic is asked for its receipt': [
+    ATTEMPT,
+    'log.offsets.end !== ends[at]',
+    'true',
+    unit('api/ingest/destinations'),
+  ],
+  'OTLP retries ignore the destination': [INGEST, '${name} ${admitted', '${admitted', unnamed],
+  'OTLP retries ignore the address': [INGEST, '${address} ', '', unnamed],
+  'OTLP retries ignore the token': [INGEST, ' ${callerOf(raw.headers)}', '', unnamed],
+  'a retry forgets the receipts of other topics': [SENDERS, 'new Map(former)', 'new Map()', unnamed],
+  'a follower hides the address': [FORWARDER, '[FORWARDED]: address', "[FORWARDED]: '1'", unnamed],
+  'the topics of a request share a receipt': [
+    SENDERS,
+    'former?.get(log.topicId)',
+    'former?.values().next().value',
+    unnamed,
+  ],
   'tails: uncommitted records count': [TAILS, 'to > log.offsets.commit', 'false', tails],
   'tails: a record of this epoch is inherited': [TAILS, 'baseOffset >= to', 'baseOffset > to', tails],
   'tails: records are read twice': [TAILS, 'tail.from = from;', '', tails],

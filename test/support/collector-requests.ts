@@ -66,8 +66,12 @@ function ofJson({ value }): Sent {
   return { text: message, at: (Date.parse(time) - BEGAN_MS) * 1e6 + Number(time.slice(-7, -1)) };
 }
 
-export async function setUp(t, format: string, settings = {}) {
-  const api = await startApi(t, { limits: { bodyBytes: 2 ** 22 }, pending: { maxPendingBytes: 2 ** 23 } });
+export async function setUp(t, format: string, settings = {}, { pending = {}, ...options } = {}) {
+  const api = await startApi(t, {
+    limits: { bodyBytes: 2 ** 22 },
+    pending: { maxPendingBytes: 2 ** 23, ...pending },
+    ...options,
+  });
   const { logger, service } = api;
   await service.topics.create('pods', { settings: { 'otlp.format': format, ...settings } });
   const post = async (body: Buffer, more = {}, { url } = api) => {

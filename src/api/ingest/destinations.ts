@@ -11,7 +11,7 @@ export interface Destination {
   readonly recordBytes: number;
   /** Whether OpenTelemetry's log records are stored as compact lines. */
   readonly takesLines: boolean;
-  /** Only for a request that names its sender. */
+  /** Only for a format whose retries are recognized. */
   readonly repeats?: RepeatFilter | undefined;
 }
 

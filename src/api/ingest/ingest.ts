@@ -10,12 +10,14 @@ import { otlpBodyBytes } from '../bounds.ts';
 import { placeInLine } from '../connections/line.ts';
 import type { ApiContext, IngestFormat } from '../context.ts';
 import { deliver } from '../leader/deliver.ts';
+import { clientAddressOf } from '../leader/forwarder.ts';
 import { redirectTarget } from '../leader/redirect.ts';
 import { type Answer, logFailure, loggerErrorOf, problemAnswer, sendEarly } from '../problems.ts';
+import { callerOf } from '../request/access.ts';
 import { codingOf, receiveBody, refuseDeclaredSize } from '../request/body.ts';
 import { partitionIn, topicToWrite } from '../request/topics.ts';
 import { encode } from './batches.ts';
-import { Destinations, type Route, type Router, topicFinder } from './destinations.ts';
+import { Destinations, type Route, type RoutedBatch, type Router, topicFinder } from './destinations.ts';
 import type { Attempt } from './repeats/attempt.ts';
 import { store } from './store.ts';
 
@@ -31,8 +33,6 @@ export interface Ingest {
   readonly partition: number;
   /** Names a collector, whose repeated requests and lines are stored once. */
   readonly sender?: string | undefined;
-  /** Its sender has no name, and an equal body is a repeat all the same. */
-  readonly isKnownByBody?: boolean;
   /** Adds the records of the body to their destinations, and returns how many were too large. */
   readonly read: (body: Buffer, router: Router) => Steps<number>;
   readonly answer: (stored: AppendResult, oversized: number, recordBytes: number) => Answer;
@@ -51,6 +51,8 @@ export async function ingest(
   const limit = { bytes: job.bodyBytes, code: 'body-too-large' } as const;
   codingOf(headers);
   refuseDeclaredSize(raw, limit);
+  const address = clientAddressOf(raw);
+  const client = `${address} ${callerOf(raw.headers)}`;
   const ticket = context.service.admission.begin();
   const place = placeInLine(raw.socket);
   const leaving = new AbortController();
@@ -63,12 +65,13 @@ export async function ingest(
     if (place.before !== null) await place.before;
     const left = leaving.signal;
     const storeHere = async (): Promise<Answer> => {
-      const { answer, count } = await storeOnce(body, job, { ticket, left }, context);
+      const { answer, count } = await storeOnce(body, job, { ticket, left, client }, context);
       Object.assign(sample, { code: 'ok', records: count });
       return answer;
     };
     const isIdempotent = job.producer !== null;
-    const answer = await deliver({ request: { url, headers, body }, isIdempotent, left, storeHere }, context);
+    const forwarded = { url, headers, body, address };
+    const answer = await deliver({ request: forwarded, isIdempotent, left, storeHere }, context);
     if (sample.code !== 'ok') sample.code = 'forwarded';
     // After an error, a socket may still be sending it.
     if (answer.status < 300) freeWithRest(body);
@@ -83,6 +86,8 @@ export async function ingest(
 interface Admitted {
   readonly ticket: AppendTicket;
   readonly left: AbortSignal;
+  /** The client's address, and the name of its token. */
+  readonly client: string;
 }
 
 interface Outcome {
@@ -100,11 +105,18 @@ async function storeOnce(
   const main = await topicToWrite(job.topic, service);
   const run = (attempt?: Attempt): Promise<Outcome> =>
     storeBody(body, job, { main, attempt }, admitted, context);
-  if (!job.sender && !job.isKnownByBody) return run();
+  const { format } = job;
+  // Plain lines have no times, so a retry looks like new lines.
+  if (format === 'lines') return run();
   const { epoch } = service.cluster;
   // With the topic in the name, nobody can affect the lines of a topic that they may not write to.
   const name = [main.topicId, job.isByNamespace, job.partition, job.sender].join(' ');
-  if (!job.sender) return senders.onceUnnamed(name, body, epoch, run);
+  if (!job.sender) {
+    // A push names its source in its labels. In OTLP, the replicas of a program may all have the same resource.
+    const unnamed =
+      format === 'loki' ? { format, name } : { format, name: format, context: `${name} ${admitted.client}` };
+    return senders.onceUnnamed(unnamed, body, epoch, run);
+  }
   const outcome = await senders.once(name, body, epoch, run);
   return outcome ?? { answer: job.answer({ offset: 0, count: 0, epoch }, 0, limits.recordBytes), count: 0 };
 }
@@ -140,13 +152,11 @@ async function storeBody(
   });
   // This logger may lead again. It would then find these lines neither in its memory nor among the earlier leaders'.
   if (attempt && attempt.parts.epoch !== service.cluster.epoch) throw new LoggerError('not-leader');
-  const batches = attempt?.withReceipts(stored, log) ?? stored;
-  const storing =
-    stored.length === 0
+  const append = async (batches: readonly RoutedBatch[]): Promise<AppendResult> =>
+    batches.length === 0
       ? { offset: log.offsets.commit, count: 0, epoch: service.cluster.epoch }
       : store(batches, service.topics).catch(isByNamespace ? throwRetryable : null);
-  attempt?.parts.onProposed?.(attempt, log);
-  const result = await storing;
+  const result = await (attempt ? attempt.propose(stored, log, append) : append(stored));
   for (const topicId of new Set(stored.map((batch) => batch.log.topicId))) searches.indexTopic(topicId);
   if (oversized > 0) onOversized(format, oversized);
   return { answer: answer(result, oversized, destinations.main.recordBytes), count: result.count };

@@ -211,7 +211,7 @@ const OTLP: Operation = {
   operationId: 'exportLogs',
   summary: 'Append OpenTelemetry logs (OTLP/HTTP)',
   description:
-    'Each log record becomes one record: JSON, or its line if the topic has `otlp.format=line`. Any logger accepts this request.',
+    'Each log record becomes one record: JSON, or its line if the topic has `otlp.format=line`. Any logger accepts this request. A retry is stored once if all its log records have a time.',
   tags: ['log'],
   rule: { roles: ['produce'], topics: inTopicHeader, takesRemote: true },
   parameters: [

@@ -11,6 +11,10 @@ import { locationAt } from './redirect.ts';
 /** Marks a request that a follower has passed on. It is never passed on again, so it cannot go round in circles. */
 export const FORWARDED = 'dlog-forwarded';
 
+/** The same whether or not a follower has passed on the body. A client can forge it, so it must grant nothing. */
+export const clientAddressOf = ({ headers, socket }: IncomingMessage): string =>
+  String(headers[FORWARDED] ?? socket.remoteAddress);
+
 const REQUEST_FIELDS = [
   'content-type',
   'producer-id',
@@ -34,6 +38,8 @@ export interface Forwarded {
   readonly headers: IncomingHttpHeaders;
   /** Without content coding. */
   readonly body: Buffer;
+  /** From `clientAddressOf`. */
+  readonly address: string;
 }
 
 /** The certificates, in PEM, by one of which the leader's must be signed, or which it must be. Null: those of the system. */
@@ -48,14 +54,18 @@ export class Forwarder {
   }
 
   /** The leader's answer. Rejects with no-leader if the leader did not get the body, and with outcome-unknown if it may have. */
-  async send(leader: LeaderAddress, { url, headers, body }: Forwarded, signal: AbortSignal): Promise<Answer> {
+  async send(
+    leader: LeaderAddress,
+    { url, headers, body, address }: Forwarded,
+    signal: AbortSignal,
+  ): Promise<Answer> {
     let request: ClientRequest | undefined;
     let isSent = false;
     try {
       const outgoing = this.#open(locationAt(leader, url), signal, {
         ...credentialsIn(headers),
         ...fieldsOf(headers, REQUEST_FIELDS),
-        [FORWARDED]: '1',
+        [FORWARDED]: address,
         'content-length': String(body.length),
         expect: '100-continue',
       });
@@ -77,7 +87,11 @@ export class Forwarder {
   }
 
   /** The leader's answer to a GET, as a stream. It has a connection of its own, so a slow reader takes none from appends. Rejects with no-leader. */
-  async get(leader: LeaderAddress, { url, headers }: Omit<Forwarded, 'body'>, signal: AbortSignal) {
+  async get(
+    leader: LeaderAddress,
+    { url, headers }: Pick<Forwarded, 'url' | 'headers'>,
+    signal: AbortSignal,
+  ) {
     try {
       const target = locationAt(leader, url);
       const fields = { ...credentialsIn(headers), [FORWARDED]: '1' };

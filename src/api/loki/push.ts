@@ -63,8 +63,7 @@ export function repeatsIn(router: Router): IsRepeat {
     if (nanos === 0n) repeats.noteUntimed();
     if (nanos === 0n || !repeats.compares) return !repeats.isNew(index);
     const text = timedEntryOf(line, nanos);
-    // The time tells how far back the log is read, and a sender may give any.
-    router.waiting = repeats.preparation({ ...text, timeMs: Math.min(text.timeMs, Date.now()) });
+    router.waiting = repeats.preparation(text);
     if (router.waiting !== null) yield;
     return !repeats.isNewLine(index, text, NO_CONTAINER);
   };

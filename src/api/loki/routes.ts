@@ -94,7 +94,6 @@ async function push(
     producer: null,
     topic: tenantOf(request),
     partition: 0,
-    isKnownByBody: true,
     *read(body, router) {
       const writer = new PushWriter(router.main.recordBytes, router.main.sink, repeatsIn(router));
       yield* readPush(body, writer, bodyBytes);

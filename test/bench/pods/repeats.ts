@@ -1,4 +1,4 @@
-// What it costs to store each line once. The two loggers run at the same time, so that a busy machine slows them alike.
+// What it costs to recognize retries by their sender, and by their body alone. The two loggers run at the same time, so that a busy machine slows them alike.
 import type { Report } from '../reports.ts';
 import { shown } from '../table.ts';
 import { requestsOf } from './requests.ts';
@@ -24,5 +24,5 @@ export const repeatsReport = ({ text, megabytes, sides }: Awaited<ReturnType<typ
     '% of the first': (100 * ingestProcessorSeconds) / sides[0].ingestProcessorSeconds,
     'disk, MB': diskBytes / 1e6,
   })),
-  method: `${shown(megabytes)} MB of ${text}, until all is indexed and merged. The goal is 105 %.`,
+  method: `${shown(megabytes)} MB of ${text}, until all is indexed and merged.`,
 });

@@ -81,8 +81,8 @@ export const fieldsOf = (name: MessageName): Readonly<Record<string, Field>> => 
 
 /** Bytes, if a string of protobuf is not UTF-8. */
 export type Text = string | Buffer;
-/** Its `toString` gives the decimal digits. */
-export type Int64 = { toString(): string };
+/** Its `toString` gives the decimal digits. That is slow for protobufjs's Long, which has `isZero`. */
+export type Int64 = { toString(): string; isZero?(): boolean };
 
 export interface AnyValue {
   readonly stringValue?: Text | null;
