@@ -1,10 +1,15 @@
 // The recipes for applications, with the real libraries. Each program logs its input as errors of checkout.
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { symlink } from 'node:fs/promises';
+import { createServer } from 'node:http';
 import { join } from 'node:path';
+import { buffer } from 'node:stream/consumers';
 import { test } from 'node:test';
 import { findPython, openTelemetryForNode, openTelemetryForPython } from '../../scripts/tools/index.ts';
+import { send } from '../support/api.ts';
 import { sharedConsul } from '../support/consul.ts';
+import { eventually } from '../support/eventually.ts';
 import type { LoggerProcess } from '../support/logger-process.ts';
 import { Loggers, type Owner } from '../support/loggers.ts';
 import { programFile } from '../support/programs.ts';
@@ -23,37 +28,63 @@ for line in sys.stdin:
     logging.getLogger("checkout").error("%s", line.rstrip())`;
 const consul = sharedConsul();
 
-async function startWith(t: Owner, recipe: string) {
+async function startLoggers(t: Owner) {
   const loggers = await Loggers.start(t, { consulUrls: consul().urls });
   const leader = await loggers.inSync();
-  const follower = loggers.others(leader)[0] as LoggerProcess;
-  const directory = await directoryOf(t);
-  await copyRecipe(recipe, directory, { '127.0.0.1:8081': new URL(follower.api).host });
-  return { leader, follower, directory };
+  return { leader, follower: loggers.others(leader)[0] as LoggerProcess };
 }
 
-test("OpenTelemetry's SDK for Node loses nothing when the leader is killed", async (t) => {
-  const packages = await openTelemetryForNode();
-  const { directory, ...loggers } = await startWith(t, 'otel-node.mjs');
-  await symlink(join(packages, 'node_modules'), join(directory, 'node_modules'));
-  const input = startShipper(t, directory, [process.execPath, '--input-type=module', '--eval', NODE_PROGRAM]);
-  await logThroughKill(t, loggers, (message) => input.write(`${message}\n`));
-});
+async function directoryWith(t: Owner, recipe: string, url: string): Promise<string> {
+  const directory = await directoryOf(t);
+  await copyRecipe(recipe, directory, { '127.0.0.1:8081': new URL(url).host });
+  return directory;
+}
 
-test("OpenTelemetry's SDK for Python loses nothing when the leader is killed", async (t) => {
-  const environment = { PYTHONPATH: await openTelemetryForPython(), PYTHONUTF8: '1' };
-  const { directory, ...loggers } = await startWith(t, 'otel_python.py');
-  const input = startShipper(
-    t,
-    directory,
-    [await findPython(), '-c', pythonProgram('otel_python')],
-    environment,
-  );
-  await logThroughKill(t, loggers, (message) => input.write(`${message}\n`));
-});
+/** Each starts a program that sends to `url`, and resolves with its input. */
+const SDKS = {
+  async Node(t: Owner, url: string) {
+    const directory = await directoryWith(t, 'otel-node.mjs', url);
+    await symlink(join(await openTelemetryForNode(), 'node_modules'), join(directory, 'node_modules'));
+    return startShipper(t, directory, [process.execPath, '--input-type=module', '--eval', NODE_PROGRAM]);
+  },
+  async Python(t: Owner, url: string) {
+    const directory = await directoryWith(t, 'otel_python.py', url);
+    const environment = { PYTHONPATH: await openTelemetryForPython(), PYTHONUTF8: '1' };
+    return startShipper(t, directory, [await findPython(), '-c', pythonProgram('otel_python')], environment);
+  },
+};
+
+for (const [language, start] of Object.entries(SDKS)) {
+  test(`OpenTelemetry's SDK for ${language} loses and repeats nothing when the leader is killed`, async (t) => {
+    const loggers = await startLoggers(t);
+    const input = await start(t, loggers.follower.api);
+    assert.equal(await logThroughKill(t, loggers, (message) => input.write(`${message}\n`)), 0);
+  });
+
+  test(`OpenTelemetry's SDK for ${language} stores a request once if the leader dies after its commit`, async (t) => {
+    const { leader, follower } = await startLoggers(t);
+    let successes = 0;
+    // Replaces the first success with the response that a follower gives after a crash of the leader.
+    const proxy = createServer(async (request, response) => {
+      const sent = { headers: request.headers, body: await buffer(request) };
+      const { status } = await send(follower.api + request.url, sent);
+      const isLost = status === 200 && ++successes === 1;
+      if (isLost) await leader.kill();
+      response.writeHead(isLost ? 504 : status).end();
+    });
+    await once(proxy.listen(0, '127.0.0.1'), 'listening');
+    t.after(() => void proxy.close());
+    const input = await start(t, `http://127.0.0.1:${proxy.address().port}`);
+    input.write('first\n');
+    await eventually('the retry succeeds', () => successes === 2);
+    input.write('second\n');
+    assert.deepEqual(await errorsOfCheckout(follower, 2), ['first', 'second']);
+  });
+}
 
 test("Python's HTTPHandler sends whole messages, also those that wait at the exit", async (t) => {
-  const { directory, follower } = await startWith(t, 'http_handler.py');
+  const { follower } = await startLoggers(t);
+  const directory = await directoryWith(t, 'http_handler.py', follower.api);
   const command = [await findPython(), '-c', pythonProgram('http_handler')];
   const messages = ['100 % & more', 'für Zoë'];
   startShipper(t, directory, command, { PYTHONUTF8: '1' }).end(messages.join('\n'));
@@ -61,9 +92,7 @@ test("Python's HTTPHandler sends whole messages, also those that wait at the exi
 });
 
 test('a pipe into dlog loses nothing when the leader is killed', async (t) => {
-  const loggers = await Loggers.start(t, { consulUrls: consul().urls });
-  const leader = await loggers.inSync();
-  const follower = loggers.others(leader)[0] as LoggerProcess;
+  const { leader, follower } = await startLoggers(t);
   const command = [process.execPath, programFile('cli'), 'produce', '--non-blocking', '--url', leader.api];
   const input = startShipper(t, '.', command);
   const log = (message: string) => input.write(`level=error service=checkout msg="${message}"\n`);
