@@ -82,6 +82,23 @@ for (const [language, start] of Object.entries(SDKS)) {
   });
 }
 
+test("OpenTelemetry's SDK for Node loses no equal records if it exports each alone", async (t) => {
+  const { follower } = await startLoggers(t);
+  const directory = await directoryOf(t);
+  await copyRecipe('otel-node.mjs', directory, {
+    '127.0.0.1:8081': new URL(follower.api).host,
+    'import { Batch': 'import { Simple',
+    'new Batch': 'new Simple',
+  });
+  await symlink(join(await openTelemetryForNode(), 'node_modules'), join(directory, 'node_modules'));
+  const program = `import { logger } from './otel-node.mjs';
+const timestamp = Date.now();
+for (let n = 0; n < 20; n++) logger.emit({ severityText: 'ERROR', body: 'same', timestamp, observedTimestamp: timestamp });
+process.stdin.resume();`;
+  startShipper(t, directory, [process.execPath, '--input-type=module', '--eval', program]);
+  await eventually('all are stored', async () => (await errorsOfCheckout(follower, 1)).length === 20);
+});
+
 test("Python's HTTPHandler sends whole messages, also those that wait at the exit", async (t) => {
   const { follower } = await startLoggers(t);
   const directory = await directoryWith(t, 'http_handler.py', follower.api);

@@ -21,6 +21,9 @@ import { Destinations, type Route, type RoutedBatch, type Router, topicFinder } 
 import type { Attempt } from './repeats/attempt.ts';
 import { store } from './store.ts';
 
+/** OpenTelemetry's exporters, which back off for about a second or more before a retry. */
+const OPENTELEMETRY_AGENT = /\b(?:OTel|OpenTelemetry)\b/;
+
 export interface Ingest {
   readonly format: IngestFormat;
   /** The largest body, as received and as decoded. */
@@ -53,6 +56,7 @@ export async function ingest(
   refuseDeclaredSize(raw, limit);
   const address = clientAddressOf(raw);
   const client = `${address} ${callerOf(raw.headers)}`;
+  const pausesBeforeRetry = OPENTELEMETRY_AGENT.test(headers['user-agent'] ?? '');
   const ticket = context.service.admission.begin();
   const place = placeInLine(raw.socket);
   const leaving = new AbortController();
@@ -65,7 +69,12 @@ export async function ingest(
     if (place.before !== null) await place.before;
     const left = leaving.signal;
     const storeHere = async (): Promise<Answer> => {
-      const { answer, count } = await storeOnce(body, job, { ticket, left, client }, context);
+      const { answer, count } = await storeOnce(
+        body,
+        job,
+        { ticket, left, client, pausesBeforeRetry },
+        context,
+      );
       Object.assign(sample, { code: 'ok', records: count });
       return answer;
     };
@@ -88,6 +97,7 @@ interface Admitted {
   readonly left: AbortSignal;
   /** The client's address, and the name of its token. */
   readonly client: string;
+  readonly pausesBeforeRetry: boolean;
 }
 
 interface Outcome {
@@ -113,8 +123,11 @@ async function storeOnce(
   const name = [main.topicId, job.isByNamespace, job.partition, job.sender].join(' ');
   if (!job.sender) {
     // A push names its source in its labels. In OTLP, the replicas of a program may all have the same resource.
+    const { client, pausesBeforeRetry } = admitted;
     const unnamed =
-      format === 'loki' ? { format, name } : { format, name: format, context: `${name} ${admitted.client}` };
+      format === 'loki'
+        ? { format, name }
+        : { format, name: format, context: `${name} ${client}`, pausesBeforeRetry };
     return senders.onceUnnamed(unnamed, body, epoch, run);
   }
   const outcome = await senders.once(name, body, epoch, run);

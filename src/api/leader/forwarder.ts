@@ -27,6 +27,7 @@ const REQUEST_FIELDS = [
   'dlog-retry-refusals',
   'dlog-sender',
   'x-scope-orgid',
+  'user-agent',
 ];
 const ANSWER_FIELDS = ['content-type', 'cache-control', 'retry-after', 'www-authenticate', 'dlog-error'];
 const ANSWER_MAX_BYTES = 64 * 1024;

@@ -302,3 +302,22 @@ test('a flood of OTLP requests pushes out only the receipts of OTLP requests', a
   for (let number = 0; number < 32_000; number += 1) await otlp(number);
   assert.deepEqual([await others(), await otlp(22_000), await otlp(0)], [[true, true], true, false]);
 });
+
+test('equal requests of an exporter are all stored if they come sooner than a retry would', async (t) => {
+  const { store, count, follower } = await setUpUnnamed(t, 'json');
+  const { url } = await follower();
+  let nowMs = performance.now();
+  const clock = t.mock.method(performance, 'now', () => nowMs);
+  const agent = { 'user-agent': 'OTel-OTLP-Exporter-JavaScript/0.208.0' };
+  for (const [pauseMs, expected] of [
+    [0, 1],
+    [400, 2],
+    [400, 3],
+    [800, 3],
+  ]) {
+    nowMs += pauseMs;
+    await store(jsonRequest(LINE), agent, { url });
+    assert.equal(count(), expected);
+  }
+  clock.mock.restore();
+});
