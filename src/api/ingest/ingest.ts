@@ -10,7 +10,7 @@ import { otlpBodyBytes } from '../bounds.ts';
 import { placeInLine } from '../connections/line.ts';
 import type { ApiContext, IngestFormat } from '../context.ts';
 import { deliver } from '../leader/deliver.ts';
-import { clientAddressOf } from '../leader/forwarder.ts';
+import { clientAddressOf, UNKNOWN_ADDRESS } from '../leader/forwarder.ts';
 import { redirectTarget } from '../leader/redirect.ts';
 import { type Answer, logFailure, loggerErrorOf, problemAnswer, sendEarly } from '../problems.ts';
 import { callerOf } from '../request/access.ts';
@@ -22,7 +22,7 @@ import type { Attempt } from './repeats/attempt.ts';
 import { store } from './store.ts';
 
 /** OpenTelemetry's exporters, which back off for about a second or more before a retry. */
-const OPENTELEMETRY_AGENT = /\b(?:OTel|OpenTelemetry)\b/;
+const OPENTELEMETRY_AGENT = /\b(?:otel|opentelemetry)/i;
 
 export interface Ingest {
   readonly format: IngestFormat;
@@ -55,7 +55,7 @@ export async function ingest(
   codingOf(headers);
   refuseDeclaredSize(raw, limit);
   const address = clientAddressOf(raw);
-  const client = `${address} ${callerOf(raw.headers)}`;
+  const client = address === UNKNOWN_ADDRESS ? null : `${address} ${callerOf(raw.headers)}`;
   const pausesBeforeRetry = OPENTELEMETRY_AGENT.test(headers['user-agent'] ?? '');
   const ticket = context.service.admission.begin();
   const place = placeInLine(raw.socket);
@@ -95,8 +95,8 @@ export async function ingest(
 interface Admitted {
   readonly ticket: AppendTicket;
   readonly left: AbortSignal;
-  /** The client's address, and the name of its token. */
-  readonly client: string;
+  /** The client's address, and the name of its token. Null if the address is unknown. */
+  readonly client: string | null;
   readonly pausesBeforeRetry: boolean;
 }
 
@@ -124,6 +124,7 @@ async function storeOnce(
   if (!job.sender) {
     // A push names its source in its labels. In OTLP, the replicas of a program may all have the same resource.
     const { client, pausesBeforeRetry } = admitted;
+    if (format === 'otlp' && client === null) return run();
     const unnamed =
       format === 'loki'
         ? { format, name }

@@ -11,6 +11,9 @@ import { locationAt } from './redirect.ts';
 /** Marks a request that a follower has passed on. It is never passed on again, so it cannot go round in circles. */
 export const FORWARDED = 'dlog-forwarded';
 
+/** A follower of 0.12.0 passes on neither the client's address nor its agent. */
+export const UNKNOWN_ADDRESS = '1';
+
 /** The same whether or not a follower has passed on the body. A client can forge it, so it must grant nothing. */
 export const clientAddressOf = ({ headers, socket }: IncomingMessage): string =>
   String(headers[FORWARDED] ?? socket.remoteAddress);

@@ -321,3 +321,9 @@ test('equal requests of an exporter are all stored if they come sooner than a re
   }
   clock.mock.restore();
 });
+
+test('equal requests are all stored if a follower of 0.12.0 hides their clients', async (t) => {
+  const { store, count } = await setUpUnnamed(t, 'json');
+  for (const _ of [1, 2]) await store(jsonRequest(LINE), { 'dlog-forwarded': '1' });
+  assert.equal(count(), 2);
+});
