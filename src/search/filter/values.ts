@@ -5,6 +5,7 @@ import { messageOf } from '../../errors.ts';
 import { expandedChars } from '../../lib/patterns.ts';
 import { Expression } from '../../regexp/expression.ts';
 import { levelOf, numberedLevelOf } from '../fields/levels.ts';
+import { bareServiceOf } from '../fields/text-pairs.ts';
 import { NUMBER } from '../query/quantities.ts';
 import { between, networkTest, scaleOf } from '../query/ranges.ts';
 import { invalidQuery, type Term } from '../query/syntax.ts';
@@ -42,12 +43,19 @@ export interface ValueTest {
 export const INSTRUCTIONS_MAX = 2000;
 
 const PLACEHOLDER = '\ufffd';
+const PUNCTUATED_NAME = /^.{1,256}[,;.:)\]}']$/;
 
 /** Throws LoggerError: invalid-query. */
 export function valueTestOf(term: Term): ValueTest {
   if (isReferenceField(term.field) && term.kind !== 'range' && term.kind !== 'test')
     return referenceTest(term);
-  return termTest(term, term.field === 'level' || isNameField(term.field));
+  if (!isNameField(term.field)) return termTest(term, term.field === 'level');
+  const whole = termTest(term, true);
+  if (term.kind === 'range' || term.kind === 'test' || ('isWhole' in term && term.isWhole)) return whole;
+  // In a line without a source, the value of `node=db-1, retry=2` has the comma.
+  const test = (value: string): boolean =>
+    whole.test(value) || (PUNCTUATED_NAME.test(value) && whole.test(bareServiceOf(value)));
+  return { ...whole, test };
 }
 
 /** In `Deployment/cart`, the term must match all of the kind, of the name, or of both. */

@@ -104,3 +104,15 @@ test("an Event's pod matches by its words, and so does a program's own object", 
   assert.ok(finds('object:cart', { object: 'photos/cart-7.png' }));
   assert.ok(!finds('kubernetes.pod_owner:db', { kubernetes: { pod_owner: 'StatefulSet/db-old' } }));
 });
+
+test('the punctuation after a pair in a line of text is no part of the name', () => {
+  const lines = [
+    'dial failed node=db-1, retry=2',
+    'lost node=db-1.',
+    'lost node=db-1.eu, retry=2',
+    'lost node=db-10,',
+  ];
+  const found = (query: string) => lines.filter((line) => queryOf(query).matches(entryOf(line, 0)));
+  for (const query of ['node:db-1', 'node:*-1', 'node:/db-./'])
+    assert.deepEqual(found(query), lines.slice(0, 2), query);
+});
