@@ -149,7 +149,7 @@ export function rolesOf(
   line: Fields,
   from: number,
   around: Surroundings & { readonly isTimeFixed: boolean },
-  isProse = false,
+  syntax: 'json' | 'pairs' | 'prose' = 'json',
 ): Roles {
   const { names, values } = line;
   let dialect = NO_DIALECT;
@@ -158,7 +158,7 @@ export function rolesOf(
   for (let field = from; field < names.length; field += 1) {
     const known = KNOWN.get(names[field] as string);
     if (known === undefined) continue;
-    if (isProse && describesThing(names[field] as string, values[field] as string)) continue;
+    if (syntax === 'prose' && describesThing(names[field] as string, values[field] as string)) continue;
     if (dialect === NO_DIALECT) dialect = known.dialect ?? NO_DIALECT;
     hasOwnMessage ||= known.role === 'message' && !known.isInBody;
     found[count] = known;
@@ -199,7 +199,9 @@ export function rolesOf(
     }
   }
   const unstated =
-    roles.level === null && roles.messageField >= 0 ? kubernetesLevelOf(readerOfFound(line, count)) : null;
+    syntax === 'json' && roles.level === null && roles.messageField >= 0
+      ? kubernetesLevelOf(readerOfFound(line, count))
+      : null;
   if (around.isTimeFixed && unstated === null) return roles;
   let timeRank = NO_RANK;
   for (let at = 0; at < count; at += 1) {

@@ -10,14 +10,23 @@ import { trimmedMessageOf } from '../fields/inferred-level.ts';
 import { jsonEndIn } from '../fields/layers.ts';
 import { containerEntryOf } from '../fields/parse.ts';
 import type { Reading } from '../fields/reading.ts';
+import { kubernetesLevelOf } from '../fields/roles.ts';
 import type { BlockTerms } from './block-terms.ts';
 import type { Rest } from './source-writer.ts';
 
 const LEVEL_WORDS = Buffer.from(LEVELS.join(' '));
 
 /** 0.12.0 does not see Kubernetes' format in a line that was collected with its time. */
-const mayBeOfKubernetes = ({ source, level, names, lineFrom }: Entry): boolean =>
-  source !== null && level !== null && names.includes('ts') && !names.includes('level', lineFrom);
+const mayBeOfKubernetes = ({ source, level, names, jsonLines, lineFrom }: Entry): boolean =>
+  source !== null &&
+  level !== null &&
+  names.includes('ts') &&
+  // The field may be that of a line within the message.
+  (!names.includes('level', lineFrom) || jsonLines.at(-2)?.includes('"ts"') === true);
+
+/** It does see that format in pairs. */
+const hasKubernetesPairs = ({ syntax, names, values }: Entry): boolean =>
+  syntax !== 'json' && kubernetesLevelOf((name) => values[names.lastIndexOf(name)]) !== null;
 
 /** It reads the message of JSON or logfmt as a line of text if the line has colours, or space at its end. */
 const isUntidy = ({ syntax, line, jsonLines, textLines }: Entry): boolean =>
@@ -53,7 +62,7 @@ export class RollbackWriter {
   /** Returns the fields that only 0.12.0 may find. */
   add(entry: Entry, row: number, reading: Reading): Rest {
     const mayHaveFields = mayBeOfKubernetes(entry) || isUntidy(entry);
-    if (mayHaveFields || isUnusualText(entry)) this.mark(row);
+    if (mayHaveFields || isUnusualText(entry) || hasKubernetesPairs(entry)) this.mark(row);
     return mayHaveFields ? formerFieldsOf(entry, reading) : [];
   }
 

@@ -181,7 +181,8 @@ function sampled(
     fields.every((field, hole) => sample.values.indexOf(numbers[hole] as string) === field) &&
     (messageHole >= 0 || sample.message === line) &&
     !hasLongWord(line, sample.names);
-  const mayBeOfKubernetes = sample.level === null && fields.includes(sample.names.indexOf('ts'));
+  const mayBeOfKubernetes =
+    entry.syntax === 'json' && sample.level === null && fields.includes(sample.names.indexOf('ts'));
   // Of several times, only the parser knows which is the line's.
   if (!isUnderstood || (mayBeOfKubernetes && sample.names.filter(mayBeTime).length > 1)) return null;
   if (mayBeOfKubernetes) sample.level = sample.statedLevel = rolesOf(entry, 0, WITHOUT_TIME).level;
