@@ -51,11 +51,13 @@ export class TailGroup implements AsyncDisposable {
 
   /** The unread records in these partitions that the commits would pass without printing them, as effects to confirm. */
   skipsIn(
-    wanted: readonly { readonly partition: number }[],
+    wanted: readonly { readonly partition: number; readonly first: number; readonly commit: number }[],
     from: Start | undefined,
     hasFilter: boolean,
   ): string[] {
     let skipped = 0;
+    if (hasFilter && this.#partitions.length === 0 && from !== 'latest')
+      for (const { first, commit } of wanted) skipped += commit - first;
     for (const { partition, offset, end, lag, committed } of this.#partitions) {
       if (!wanted.some((one) => one.partition === partition)) continue;
       if (hasFilter) skipped += lag;

@@ -20,6 +20,7 @@ test('tail --group asks only if it would commit past records that it does not pr
     assert.equal(code, skipped > 0 ? 'not-confirmed' : null, words);
     if (skipped > 0) assert.match(effects, new RegExp(`billing skip up to ${skipped} unread records`), words);
   }
+  assert.match((await dlog('tail --topic orders --group new --grep x')).effects, /new skip up to 10 unread/);
   await fill('orders', 1);
   assert.equal((await dlog('tail --topic orders --group billing --grep x --yes')).code, null);
 });
