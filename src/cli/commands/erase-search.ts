@@ -153,7 +153,7 @@ export async function findLines(context: SearchContext, secret: Secret | undefin
     throw new CliError(
       'usage',
       `nothing was changed: ${counted(withValueOnly, 'line')} would keep a part of the file's text, such as a value without its name`,
-      { hint: ONLY_VALUES },
+      { hint: `${ONLY_VALUES}. If the whole line of the file is the secret, add --verbatim` },
     );
   const ids = new Set((await topicsNow(context)).map(({ id }) => id));
   const replaced = found.lines.list().find(({ topicId }) => !ids.has(topicId));

@@ -15,9 +15,12 @@ export interface SecretLine {
 
 const BYTES_MAX = 64 * 1024;
 /** A shorter text occurs in unrelated lines by chance. Among several lines, it is also less certain that the user has meant it. */
-export const CHARS_MIN = { alone: 4, amongOthers: 8 } as const;
+const CHARS_MIN = { alone: 4, amongOthers: 8 } as const;
 /** These lines of a key file or of JSON are also in other output, and are no secret. */
 const FRAME = /^(?:-----(?:BEGIN|END) [A-Z\d ]+-----|[[\]{},]*)$/;
+/** What OpenSSL writes beside a key. */
+const PEM_HEADER =
+  /^(?:(?:Proc-Type|DEK-Info|localKeyID|friendlyName):|(?:Bag|Key) Attributes|subject=|issuer=)/;
 /** A setting, markup, several words or an ordinary word. Base64 has `=` only at its end. */
 const NOT_A_VALUE = /[\s:"'<]|=[^=]|^\p{L}\p{Ll}*$/u;
 
@@ -25,7 +28,12 @@ export const ONLY_VALUES =
   'the file must contain only the secret itself, as the pod printed it: a token or password without its name and quotes, or a PEM key. Decode the values of a Secret from Base64';
 
 /** `name` stands for the file in messages. Its path may be the secret itself by mistake. */
-export async function linesOfFile(file: string, name: string, terminal: Terminal): Promise<SecretLine[]> {
+export async function linesOfFile(
+  file: string,
+  name: string,
+  isVerbatim: boolean,
+  terminal: Terminal,
+): Promise<SecretLine[]> {
   const refusal = (problem: string, hint = ONLY_VALUES): CliError =>
     new CliError('usage', `nothing was changed: ${name} ${problem}`, { hint });
   if (file === '-' && terminal.isKeyboard)
@@ -36,17 +44,20 @@ export async function linesOfFile(file: string, name: string, terminal: Terminal
   const text = await textOf(file, name, terminal, refusal);
   if (/[\0\ufffd]/.test(text))
     throw refusal('is not text in UTF-8, or in UTF-16 with a byte order mark', 'save the file as UTF-8');
-  const all = text.split(/\r\n?|\n/).map((line) => line.trim());
+  const hasKey = /^\s*-----BEGIN /m.test(text);
+  // A key that was copied out of JSON has escapes for its line ends.
+  const all = text.split(hasKey ? /\r\n?|\n|(?:\\r)?\\n/ : /\r\n?|\n/).map((line) => line.trim());
   const endsKey = (at: number): boolean =>
     all[at + 1]?.startsWith('-----END ') === true && /^[\w+/]+=*$/.test(all[at] ?? '');
   const lines = all.flatMap((line, at) =>
-    FRAME.test(line)
+    FRAME.test(line) || (hasKey && PEM_HEADER.test(line))
       ? []
       : { number: at + 1, text: line, isWord: endsKey(at) && line.length < CHARS_MIN.amongOthers },
   );
   if (lines.length === 0) throw refusal('has no text to look for');
   const short = lines.find((line) => line.text.length < CHARS_MIN.alone);
   const doubtful =
+    !isVerbatim &&
     new Set(lines.map((line) => line.text)).size > 1 &&
     lines.find(
       (line) =>

@@ -1,7 +1,8 @@
 // The text of dlog erase --containing-file. It stays in this module: callers get only tests for it.
+import { unescape as percentDecoded } from 'node:querystring';
 import type { Terminal } from '../context.ts';
 import { CliError } from '../failures.ts';
-import { CHARS_MIN, linesOfFile, type SecretLine } from './erase-secret-file.ts';
+import { linesOfFile, type SecretLine } from './erase-secret-file.ts';
 
 export type Contains = (text: string) => boolean;
 
@@ -21,19 +22,23 @@ type Part = Pick<SecretLine, 'text' | 'isWord'>;
 /** For JSON in a string of JSON, and so on. */
 const ESCAPE_DEPTH = 4;
 const ESCAPE = /\\(?:u[\da-fA-F]{4}|["\\/bfnrt])/g;
-const BEFORE_VALUES = /["'=:]|\\n/;
-const BETWEEN_VALUES = /[\s"'=:@,;&]|\\n/;
+/** Years, ports and `true` are shorter. */
+const VALUE_CHARS_MIN = 6;
+const BEFORE_VALUES = /["'=:]/;
+const BETWEEN_VALUES = /[\s"'=:@,;&]/;
 
 /** Rejects if a file is unusable, or if `query`, which is sent to the loggers, contains the secret. */
 export async function readSecret(
   files: readonly string[],
   query: string,
   terminal: Terminal,
+  isVerbatim = false,
 ): Promise<Secret> {
   const lines: (SecretLine & { readonly file: number })[] = [];
   for (const [at, path] of files.entries()) {
     const name = files.length > 1 ? `file ${at + 1} of --containing-file` : 'the file of --containing-file';
-    for (const line of await linesOfFile(path, name, terminal)) lines.push({ ...line, file: at + 1 });
+    for (const line of await linesOfFile(path, name, isVerbatim, terminal))
+      lines.push({ ...line, file: at + 1 });
   }
   // A search ignores case, and a query has escapes of its own.
   const inQuery = testFor(lines.map((line) => ({ ...line, text: line.text.toLowerCase() })));
@@ -41,7 +46,7 @@ export async function readSecret(
     throw new CliError('usage', 'the query contains the text of --containing-file, so it was not sent', {
       hint: 'queries are logged: select the lines by their workload or by other words',
     });
-  const values = lines.flatMap(valuesOf);
+  const values = isVerbatim ? [] : lines.flatMap(valuesOf);
   const tests = lines.map(testOf);
   return {
     contains: testFor(lines),
@@ -54,7 +59,7 @@ export async function readSecret(
 function valuesOf({ text }: Part): Part[] {
   const at = text.search(BEFORE_VALUES);
   const values = at < 0 ? [] : text.slice(at).split(BETWEEN_VALUES);
-  return values.flatMap((value) => (value.length < CHARS_MIN.alone ? [] : { text: value, isWord: false }));
+  return values.flatMap((value) => (value.length < VALUE_CHARS_MIN ? [] : { text: value, isWord: false }));
 }
 
 function testOf({ text: part, isWord }: Part): Contains {
@@ -63,12 +68,13 @@ function testOf({ text: part, isWord }: Part): Contains {
   return (text) => word.test(text);
 }
 
-/** The text, and what each level of escapes stands for. */
+/** The text, and what each level of JSON's escapes and then those of a URL stand for. */
 function formsOf(given: string): string[] {
   const forms = [given];
   for (let text = given; forms.length <= ESCAPE_DEPTH && text.includes('\\'); forms.push(text))
     text = text.replace(ESCAPE, (escaped) => JSON.parse(`"${escaped}"`));
-  return forms;
+  const last = forms.at(-1) as string;
+  return last.includes('%') ? [...forms, percentDecoded(last)] : forms;
 }
 
 function testFor(parts: readonly Part[]): Contains {

@@ -38,6 +38,10 @@ const eraseCommand = (dlog: Parent) =>
       all(notEmpty),
     )
     .option(
+      '--verbatim',
+      'with --containing-file, take every line for a secret, even if it looks like a setting or a word',
+    )
+    .option(
       '--since <time>',
       'with --matching, only lines since this age, time or date (default: all)',
       moment,
@@ -90,6 +94,7 @@ function check(given: Given<Options>): string | null {
   const { through, partition, from, matching, containingFile, since, until, topic: topics } = given.options;
   if (through === undefined && (partition ?? from) !== undefined)
     return '--partition and --from need --through';
+  if (given.options.verbatim && containingFile === undefined) return '--verbatim needs --containing-file';
   if (matching === undefined)
     return (containingFile ?? since ?? until ?? topics) === undefined
       ? null

@@ -422,6 +422,14 @@ test('a setting is erased only if no line has its value alone', async (t) => {
   assert.deepEqual(world.offsets(), [['pods.shop', [0]]]);
 });
 
+test('with --verbatim, every line of the file is a secret as it stands', async (t) => {
+  const world = await loggers(t);
+  await sendLines(world.url, 'shop', ['db://u:pw@db.shop', 'connected to db.shop', 'for Jane Doe']);
+  const file = await fileWith(t, 'db://u:pw@db.shop\nJane Doe\n');
+  assert.equal((await world.dlog(['--matching', '*', '--containing-file', file, '--verbatim'])).error, null);
+  assert.deepEqual(world.offsets(), [['pods.shop', [0, 2]]]);
+});
+
 test('a file that matches nothing fails and says what was searched, unless it may be a repetition', async (t) => {
   const world = await loggers(t);
   await sendLines(world.url, 'shop', ['one', 'two', 'three']);

@@ -83,6 +83,30 @@ test('a file with several lines is accepted only if each is a bare value', async
   assert.deepEqual(values.filter(await read(values.join('\n'))), values);
 });
 
+test('a key may have the headers of OpenSSL, or the escapes of JSON', async () => {
+  const key = [
+    '-----BEGIN RSA PRIVATE KEY-----',
+    'MIIEvQIBADANBg',
+    'AoIBAQClHyTJ',
+    '-----END RSA PRIVATE KEY-----',
+  ];
+  const headers = [
+    'Bag Attributes',
+    'localKeyID: 01 02',
+    'Proc-Type: 4,ENCRYPTED',
+    'DEK-Info: AES-256-CBC,0F',
+  ];
+  for (const text of [[...headers, ...key].join('\n'), `${key.join('\\n')}\\n`])
+    assert.deepEqual([...headers, ...key].filter(await read(text)), key.slice(1, -1));
+  assert.equal((await read('subject=hunter2'))('subject=hunter2'), true);
+});
+
+test('the secret is found with the escapes of a URL', async () => {
+  const contains = await read('p@ss&w0rd/ä');
+  const texts = ['db://u:p%40ss%26w0rd%2f%C3%A4@db 100%', 'p%40ss%26word%2F%C3%A4', '%E0%A4%A'];
+  assert.deepEqual(texts.map(contains), [true, false, false]);
+});
+
 test('each key that Node.js generates is accepted, and matches only its own lines', async () => {
   const kinds = [['ed25519'], ['ec', { namedCurve: 'P-256' }], ['rsa', { modulusLength: 1024 }]];
   for (const kind of kinds) {
@@ -100,7 +124,6 @@ test('the values in a line are known, however the line names them', async () => 
     '"hunter2"',
     'postgres://a:hunter2@db/x',
     'Authorization: Bearer hunter2',
-    'AAAA\\nhunter2\\n',
   ]) {
     const { containsValue } = await secretOf(line, { query: '*' });
     assert.deepEqual(
@@ -109,7 +132,7 @@ test('the values in a line are known, however the line names them', async () => 
       line,
     );
   }
-  for (const line of ['hunter2', 'alice@example.com', 'aHVudGVyMg==', 'two words', 'pin=123'])
+  for (const line of ['hunter2', 'alice@example.com', 'aHVudGVyMg==', 'two words', 'pin=123', 'Kq7vZ:2027'])
     assert.equal((await secretOf(line)).containsValue, undefined, line);
 });
 
