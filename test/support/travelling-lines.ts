@@ -12,6 +12,7 @@ export const TRAVELLING_LINES = [
   json({ ts: 1580306777.04728, msg: 'Event occurred', v: 0, message: 'ERROR pulling item=Shirt, n=1' }),
   json({ ts: 1580306777.04728, caller: 'x.go:1', msg: json({ level: 'warn', msg: 'x' }), v: 0 }),
   json({ ts: 1580306777.04728, caller: 'x.go:1', msg: 'level=warn msg=x' }),
+  `web-1  | ${json({ ts: 1580306777.04728, caller: 'x.go:1', msg: json({ level: 'warn', msg: 'x' }), v: 0 })}`,
   'ts=1580306777.04728 caller=x.go:1 msg=Failed',
   'ts=1580306777.04728 caller=x.go:1 msg=listening on port 80',
   'sh: nope: not found ',

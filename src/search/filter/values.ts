@@ -51,7 +51,7 @@ export function valueTestOf(term: Term): ValueTest {
     return referenceTest(term);
   if (!isNameField(term.field)) return termTest(term, term.field === 'level');
   const whole = termTest(term, true);
-  if (term.kind === 'range' || term.kind === 'test' || ('isWhole' in term && term.isWhole)) return whole;
+  if ((term.kind !== 'text' && term.kind !== 'wildcard') || term.isWhole) return whole;
   // In a line without a source, the value of `node=db-1, retry=2` has the comma.
   const test = (value: string): boolean =>
     whole.test(value) || (PUNCTUATED_NAME.test(value) && whole.test(bareServiceOf(value)));

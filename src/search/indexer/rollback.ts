@@ -22,7 +22,7 @@ const mayBeOfKubernetes = ({ source, level, names, jsonLines, lineFrom }: Entry)
   level !== null &&
   names.includes('ts') &&
   // The field may be that of a line within the message.
-  (!names.includes('level', lineFrom) || jsonLines.at(-2)?.includes('"ts"') === true);
+  (!names.includes('level', lineFrom) || jsonLines.slice(0, -1).some((line) => line.includes('"ts"')));
 
 /** It does see that format in pairs. */
 const hasKubernetesPairs = ({ syntax, names, values }: Entry): boolean =>

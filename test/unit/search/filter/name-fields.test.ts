@@ -113,6 +113,6 @@ test('the punctuation after a pair in a line of text is no part of the name', ()
     'lost node=db-10,',
   ];
   const found = (query: string) => lines.filter((line) => queryOf(query).matches(entryOf(line, 0)));
-  for (const query of ['node:db-1', 'node:*-1', 'node:/db-./'])
-    assert.deepEqual(found(query), lines.slice(0, 2), query);
+  for (const query of ['node:db-1', 'node:*-1']) assert.deepEqual(found(query), lines.slice(0, 2), query);
+  for (const exact of ['node:=db-1', 'node:/^db-.$/']) assert.deepEqual(found(exact), [], exact);
 });
