@@ -18,9 +18,9 @@ const BYTES_MAX = 64 * 1024;
 const CHARS_MIN = { alone: 4, amongOthers: 8 } as const;
 /** These lines of a key file or of JSON are also in other output, and are no secret. */
 const FRAME = /^(?:-----(?:BEGIN|END) [A-Z\d ]+-----|[[\]{},]*)$/;
-/** What OpenSSL writes beside a key. */
+/** What OpenSSL writes beside a key, and the line with which the keys of OpenSSH begin. */
 const PEM_HEADER =
-  /^(?:(?:Proc-Type|DEK-Info|localKeyID|friendlyName):|(?:Bag|Key) Attributes|subject=|issuer=)/;
+  /^(?:(?:Proc-Type|DEK-Info|localKeyID|friendlyName):|(?:Bag|Key) Attributes|subject=|issuer=|b3BlbnNzaC1rZXktdjEA.{50}$)/;
 /** A setting, markup, several words or an ordinary word. Base64 has `=` only at its end. */
 const NOT_A_VALUE = /[\s:"'<]|=[^=]|^\p{L}\p{Ll}*$/u;
 
@@ -45,8 +45,9 @@ export async function linesOfFile(
   if (/[\0\ufffd]/.test(text))
     throw refusal('is not text in UTF-8, or in UTF-16 with a byte order mark', 'save the file as UTF-8');
   const hasKey = /^\s*-----BEGIN /m.test(text);
-  // A key that was copied out of JSON has escapes for its line ends.
-  const all = text.split(hasKey ? /\r\n?|\n|(?:\\r)?\\n/ : /\r\n?|\n/).map((line) => line.trim());
+  // A key that was copied out of JSON has escapes.
+  const plain = hasKey ? text.replace(/(?:\\+r)?\\+n/g, '\n').replace(/\\+\//g, '/') : text;
+  const all = plain.split(/\r\n?|\n/).map((line) => line.trim());
   const endsKey = (at: number): boolean =>
     all[at + 1]?.startsWith('-----END ') === true && /^[\w+/]+=*$/.test(all[at] ?? '');
   const lines = all.flatMap((line, at) =>
@@ -67,7 +68,7 @@ export async function linesOfFile(
   if (doubtful)
     throw refusal(
       `has a setting, a word or a short text in line ${doubtful.number}, which may also be in unrelated lines`,
-      `${ONLY_VALUES}. If that whole line is a secret, give it a --containing-file of its own`,
+      `${ONLY_VALUES}. If that whole line is a secret, give it a --containing-file of its own, or add --verbatim if every line is one`,
     );
   if (short)
     throw refusal(

@@ -1,5 +1,4 @@
 // The text of dlog erase --containing-file. It stays in this module: callers get only tests for it.
-import { unescape as percentDecoded } from 'node:querystring';
 import type { Terminal } from '../context.ts';
 import { CliError } from '../failures.ts';
 import { linesOfFile, type SecretLine } from './erase-secret-file.ts';
@@ -22,6 +21,7 @@ type Part = Pick<SecretLine, 'text' | 'isWord'>;
 /** For JSON in a string of JSON, and so on. */
 const ESCAPE_DEPTH = 4;
 const ESCAPE = /\\(?:u[\da-fA-F]{4}|["\\/bfnrt])/g;
+const URL_ESCAPES = /(?:%[\da-f]{2})+/gi;
 /** Years, ports and `true` are shorter. */
 const VALUE_CHARS_MIN = 6;
 const BEFORE_VALUES = /["'=:]/;
@@ -68,13 +68,15 @@ function testOf({ text: part, isWord }: Part): Contains {
   return (text) => word.test(text);
 }
 
+const decoded = (escapes: string): string => Buffer.from(escapes.replaceAll('%', ''), 'hex').toString();
+
 /** The text, and what each level of JSON's escapes and then those of a URL stand for. */
 function formsOf(given: string): string[] {
   const forms = [given];
   for (let text = given; forms.length <= ESCAPE_DEPTH && text.includes('\\'); forms.push(text))
     text = text.replace(ESCAPE, (escaped) => JSON.parse(`"${escaped}"`));
   const last = forms.at(-1) as string;
-  return last.includes('%') ? [...forms, percentDecoded(last)] : forms;
+  return last.includes('%') ? [...forms, last.replace(URL_ESCAPES, decoded)] : forms;
 }
 
 function testFor(parts: readonly Part[]): Contains {

@@ -57,7 +57,8 @@ export class TailGroup implements AsyncDisposable {
   ): string[] {
     let skipped = 0;
     if (hasFilter && this.#partitions.length === 0 && from !== 'latest')
-      for (const { first, commit } of wanted) skipped += commit - first;
+      for (const { first, commit } of wanted)
+        skipped += Math.max(0, commit - Math.max(first, typeof from === 'number' ? from : 0));
     for (const { partition, offset, end, lag, committed } of this.#partitions) {
       if (!wanted.some((one) => one.partition === partition)) continue;
       if (hasFilter) skipped += lag;

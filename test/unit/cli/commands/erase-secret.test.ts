@@ -101,7 +101,15 @@ test('a key may have the headers of OpenSSL, or the escapes of JSON', async () =
   assert.equal((await read('subject=hunter2'))('subject=hunter2'), true);
 });
 
+test('a key with escaped slashes is found whole, and the first line of OpenSSH in no other key', async () => {
+  const start = 'b3BlbnNzaC1rZXktdjEAAAAABG5vbmUAAAAEbm9uZQAAAAAAAAABAAAAMwAAAAtzc2gtZW';
+  const key = ['-----BEGIN OPENSSH PRIVATE KEY-----', start, 'QyNTUx/OQAAACD', 'AoIBAQClHyTJ'];
+  for (const text of [key.join('\\n').replace('/', '\\/'), key.join('\\\\r\\\\n')])
+    assert.deepEqual(key.filter(await read(text)), key.slice(2));
+});
+
 test('the secret is found with the escapes of a URL', async () => {
+  assert.equal((await read('2845'))('загрузка видео 50%'), false);
   const contains = await read('p@ss&w0rd/ä');
   const texts = ['db://u:p%40ss%26w0rd%2f%C3%A4@db 100%', 'p%40ss%26word%2F%C3%A4', '%E0%A4%A'];
   assert.deepEqual(texts.map(contains), [true, false, false]);

@@ -21,6 +21,7 @@ test('tail --group asks only if it would commit past records that it does not pr
     if (skipped > 0) assert.match(effects, new RegExp(`billing skip up to ${skipped} unread records`), words);
   }
   assert.match((await dlog('tail --topic orders --group new --grep x')).effects, /new skip up to 10 unread/);
+  assert.equal((await dlog('tail --topic orders --group late --grep x --from 5')).code, null);
   await fill('orders', 1);
   assert.equal((await dlog('tail --topic orders --group billing --grep x --yes')).code, null);
 });
