@@ -19,6 +19,8 @@ import {
 import { storySteps } from '../support/kube-story.ts';
 import { S3Server } from '../support/s3-server.ts';
 
+/** Helm's client has a wording of its own if the time ends while a request waits for its rate limit. */
+const TIMED_OUT = /deadline exceeded|would exceed context deadline|not ready/;
 /** Too long for the test, so that only an order or a stop makes a backup. */
 const BACKUP_MS = 3_600_000;
 const RECORDS = 500;
@@ -132,7 +134,7 @@ describe('a cluster with a bucket', { skip: S3_HOST === '' && 'S3_HOST is not se
       const before = { loggers: await stack.loggers(), keys: await s3.keys(url) };
       await using second = await Namespace.create('dlog');
       await second.apply(BUCKET_SECRET);
-      await assert.rejects(install(second, '--timeout', '90s'), /deadline exceeded|not ready/);
+      await assert.rejects(install(second, '--timeout', '90s'), TIMED_OUT);
       const [, startEmpty] = await printedCommands(second);
       assert.deepEqual({ loggers: await stack.loggers(), keys: await s3.keys(url) }, before);
       assert.deepEqual((await stack.status(name)).warnings, []);
@@ -157,7 +159,7 @@ describe('a cluster with a bucket', { skip: S3_HOST === '' && 'S3_HOST is not se
     await stack.namespace.kubectl(['delete', 'pods', '--all', '--grace-period=1']);
     await stack.namespace.helm(['uninstall', RELEASE]);
     await deleteVolumes();
-    await assert.rejects(install(stack.namespace, '--timeout', '45s'), /deadline exceeded|not ready/);
+    await assert.rejects(install(stack.namespace, '--timeout', '45s'), TIMED_OUT);
     const [restore, , ...more] = await printedCommands(stack.namespace);
     assert.deepEqual(more, []);
     await runPrinted(restore);
