@@ -2,18 +2,22 @@
 import 'reflect-metadata';
 import { KeyObject } from 'node:crypto';
 import {
+  AuthorityKeyIdentifierExtension,
   BasicConstraintsExtension,
   ExtendedKeyUsage,
   ExtendedKeyUsageExtension,
   KeyUsageFlags,
   KeyUsagesExtension,
   SubjectAlternativeNameExtension,
+  SubjectKeyIdentifierExtension,
   X509CertificateGenerator,
 } from '@peculiar/x509';
 
 const ALGORITHM = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' } as const;
 const DAY_MS = 86_400_000;
 const VALID_MS = 3650 * DAY_MS;
+/** A common name has at most 64 characters. */
+const NAME_ID_DIGITS = 16;
 
 /** The keys of a Secret as cert-manager writes them. The certificate is valid for servers and clients. */
 export async function createCertificate(hosts: readonly string[]): Promise<Record<string, string>> {
@@ -25,13 +29,17 @@ export async function createCertificate(hosts: readonly string[]): Promise<Recor
     notBefore: new Date(Date.now() - DAY_MS),
     notAfter: new Date(Date.now() + VALID_MS),
   };
+  // Strict verification, the default since Python 3.13, requires the key identifiers of RFC 5280.
+  const authorityId = await SubjectKeyIdentifierExtension.create(authorityKeys.publicKey);
   const authority = await X509CertificateGenerator.createSelfSigned({
     ...shared,
-    name: 'CN=distributed-logger authority',
+    // OpenSSL finds an issuer by its name, so two authorities in one bundle need different names.
+    name: `CN=distributed-logger authority ${authorityId.keyId.slice(0, NAME_ID_DIGITS)}`,
     keys: authorityKeys,
     extensions: [
       new BasicConstraintsExtension(true, undefined, true),
       new KeyUsagesExtension(KeyUsageFlags.keyCertSign, true),
+      authorityId,
     ],
   });
   const certificate = await X509CertificateGenerator.create({
@@ -45,6 +53,8 @@ export async function createCertificate(hosts: readonly string[]): Promise<Recor
       new KeyUsagesExtension(KeyUsageFlags.digitalSignature, true),
       new ExtendedKeyUsageExtension([ExtendedKeyUsage.serverAuth, ExtendedKeyUsage.clientAuth]),
       new SubjectAlternativeNameExtension(hosts.map((value) => ({ type: 'dns', value }))),
+      await SubjectKeyIdentifierExtension.create(keys.publicKey),
+      new AuthorityKeyIdentifierExtension(authorityId.keyId),
     ],
   });
   return {
