@@ -95,7 +95,8 @@ export function dial(
 export const REFUSED_TLS = 'refused a connection: its TLS handshake failed';
 
 const TLS_PROBLEMS: Readonly<Record<string, string>> = {
-  ECONNRESET: 'the other side left, most likely because it does not trust the certificate shown here',
+  // A logger closes the connection in the same way after its timeout as after it rejects our certificate.
+  ECONNRESET: 'the other side closed the connection; if it is a logger, its log has the reason',
   ERR_SSL_PEER_DID_NOT_RETURN_A_CERTIFICATE: 'it showed no certificate',
   ERR_SSL_WRONG_VERSION_NUMBER: 'it does not speak TLS',
   ERR_SSL_HTTP_REQUEST: 'it does not speak TLS but HTTP',

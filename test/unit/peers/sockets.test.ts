@@ -1,9 +1,12 @@
 import assert from 'node:assert/strict';
-import { connect, type Socket } from 'node:net';
+import { once } from 'node:events';
+import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import { before, describe, it } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { connect as connectTls } from 'node:tls';
 import type { TlsMaterial } from '../../../src/peers/index.ts';
-import { remoteAddressOf } from '../../../src/peers/sockets.ts';
+import { HANDSHAKE_TIMEOUT_MS } from '../../../src/peers/limits.ts';
+import { dial, remoteAddressOf } from '../../../src/peers/sockets.ts';
 import { Authority } from '../../support/authority.ts';
 import { until } from '../../support/until.ts';
 import { ack, linked, Node, QUIET_HEARTBEAT } from './nodes.ts';
@@ -101,13 +104,13 @@ describe('with TLS', () => {
       /does not speak TLS 1.3/,
     ],
   ];
-  for (const [what, dial, problem] of bare)
+  for (const [what, open, problem] of bare)
     it(`refuses, logs and counts connections with ${what} at both listeners`, async (t) => {
       const a = (await Node.create(t, 'a', { tls: () => good })).start();
       const { port, beatPort } = a.transport.address();
       for (const each of [port, beatPort]) {
         const before = a.tls.failures;
-        const socket = dial(each).on('error', () => {});
+        const socket = open(each).on('error', () => {});
         await until('it is counted', () => a.tls.failures === before + 1);
         socket.destroy();
       }
@@ -130,6 +133,24 @@ describe('with TLS', () => {
       for (const socket of silent) socket.destroy();
     }
     assert.equal(a.tls.failures, 4);
+  });
+
+  it('does not blame the certificate for a handshake that times out', async (t) => {
+    const a = (await Node.create(t, 'a', { tls: () => good })).start();
+    // This relay drops the listener's responses. It connects late, so that the dialling side times out first.
+    const relay = createServer(async (incoming) => {
+      incoming.on('error', () => {});
+      await sleep(HANDSHAKE_TIMEOUT_MS / 2);
+      const outgoing = connect(a.transport.address().port, '127.0.0.1').on('error', () => {});
+      incoming.pipe(outgoing).resume();
+    });
+    await once(relay.listen(0, '127.0.0.1'), 'listening');
+    t.after(() => relay.close());
+    const { port } = relay.address() as AddressInfo;
+    await assert.rejects(dial({ host: '127.0.0.1', port }, good, t.signal), /no TLS handshake within/);
+    await until('the listener logs it', () => a.logged.length > 0);
+    assert.match(String(a.logged[0]?.fields.problem), /closed the connection|not done within/);
+    assert.doesNotMatch(String(a.logged[0]?.fields.problem), /trust|certificate/);
   });
 
   it('rejects a listener whose certificate names another host', async (t) => {
