@@ -336,7 +336,7 @@ const processes: Row = {
     ),
     graph(
       'Certificates expire in',
-      'The first of the API, and between loggers. Empty without TLS.',
+      'The earliest expiry for the API, between loggers, and for Consul. Empty without TLS.',
       's',
       query(`min by (use) (${loggers('tls_certificate_expiry_timestamp_seconds')}) - time()`, '{{use}}'),
     ),

@@ -11,6 +11,7 @@ import { ConsulRegister } from './register.ts';
 import { ConsulSessions } from './sessions.ts';
 import type { CatalogEntry, Register, Sessions } from './types.ts';
 
+export { watchCertificateExpiry } from './certificate-expiry.ts';
 export type { CallReport, ServerView } from './client.ts';
 export { ConsulError, IdentityTaken, RegisterMalformed } from './errors.ts';
 export { registerKeyOf } from './register.ts';

@@ -3,6 +3,7 @@
 import { dirname, join } from 'node:path';
 import type { Logger as PinoLogger } from 'pino';
 import { ConfigError, type LoggerConfig } from '../config.ts';
+import { watchCertificateExpiry } from '../consul/index.ts';
 import type { TlsMaterial } from '../peers/index.ts';
 import {
   type Certificate,
@@ -46,6 +47,9 @@ export async function materialOf(
   if (authorities !== null) stack.defer(() => authorities.stop());
   const peer = await peerCertificate(config, out, metrics);
   if (peer !== null) stack.defer(() => peer.stop());
+  const onConsulExpiry = (expiresMs: number): void =>
+    metrics.tlsExpiry.labels('consul').set(expiresMs / 1000);
+  stack.defer(watchCertificateExpiry(config.consulUrls, onConsulExpiry));
   return {
     apiTls: api && (() => api.current),
     leaderTrust: () => authorities?.current ?? api?.current.cert ?? null,

@@ -391,6 +391,7 @@ export const CASES: readonly AlertCase[] = [
     ...each((pod) => expiry(pod, 'peer'), always(0)),
   }),
   almostExpired(1, 'a day is left', { [expiry(second, 'api')]: always(inDays(1)) }),
+  almostExpired(1, 'that of Consul has a day left', { [expiry(second, 'consul')]: always(inDays(1)) }),
   almostExpired(0, '3 days are left', { [expiry(second, 'api')]: always(inDays(3)) }),
 
   filling(1, 'an eighth is left for 5 minutes', { [room(first)]: since(5, GIGABYTE, 4 * GIGABYTE) }),

@@ -288,8 +288,8 @@ groups:
         annotations:
           summary: The {{ $labels.use }} certificate of {{ $labels.pod }} is about to expire, or has expired
           description: >-
-            It has {{ $value | humanizeDuration }} left. Clients reject an expired api certificate, and the other loggers reject an
-            expired peer certificate.
+            It has {{ $value | humanizeDuration }} left. Clients reject an expired api certificate, and the loggers reject an
+            expired peer or consul certificate.
           runbook: docs/how-to/runbooks/certificate-expiring.md
 
       - alert: DistributedLoggerDiskFilling

@@ -219,7 +219,7 @@ groups:
           severity: warning
       - alert: DistributedLoggerCertificateAlmostExpired
         annotations:
-          description: It has {{ $value | humanizeDuration }} left. Clients reject an expired api certificate, and the other loggers reject an expired peer certificate.
+          description: It has {{ $value | humanizeDuration }} left. Clients reject an expired api certificate, and the loggers reject an expired peer or consul certificate.
           runbook: docs/how-to/runbooks/certificate-expiring.md
           summary: The {{ $labels.use }} certificate of {{ $labels.pod }} is about to expire, or has expired
         expr: distributed_logger_tls_certificate_expiry_timestamp_seconds{job="distributed-logger",logger_cluster="distributed-logger"} - time() < 2 * 86400

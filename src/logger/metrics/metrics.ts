@@ -145,7 +145,7 @@ const peerMetrics = ({ counter, gauge, histogram, tally }: Instruments) => ({
 const tlsMetrics = ({ counter, gauge }: Instruments) => ({
   tlsExpiry: gauge(
     'tls_certificate_expiry_timestamp_seconds',
-    'Time when the certificate expires, in seconds since 1970; absent without TLS',
+    'Time when the certificate expires, in seconds since 1970; absent without TLS. For consul, the earliest among the servers that respond, checked every minute',
     ['use'],
   ),
   tlsReloadFailures: beginAtZero(

@@ -28,6 +28,7 @@ const NEVER = new AbortController().signal;
 /** The state of one test: the files that it replaces, and the loggers that read them. */
 interface Scene {
   readonly consul: SecureConsul;
+  readonly consulCa: string;
   readonly loggers: Loggers;
   readonly put: (name: string, content: string) => Promise<void>;
   readonly putPair: (name: string, pair: Pair) => Promise<void>;
@@ -67,6 +68,7 @@ async function sceneOf(t: TestContext, authority: Authority): Promise<Scene> {
   await put('consul-token', aclToken.secret);
   const scene: Scene = {
     consul,
+    consulCa: consulAuthority.ca,
     loggers,
     put,
     putPair: async (name, pair) => void (await putPair(directory, name, pair)),
@@ -139,6 +141,16 @@ describe('with all security features', () => {
     let leader = await loggers.inSync();
     const producer = SteadyProducer.start(t, loggers.apis, { token: TOKEN, ca: () => scene.trusted });
     await producer.more(100);
+
+    await t.test('each logger reports when the certificate of Consul expires', async () => {
+      const { valid_to: validTo } = await shownAt(portOf(scene.consul.url), scene.consulCa);
+      const line = 'tls_certificate_expiry_timestamp_seconds{use="consul"}';
+      for (const logger of loggers.all)
+        await eventually(
+          line,
+          async () => (await metric(logger, line, first.ca)) === Date.parse(validTo) / 1000,
+        );
+    });
 
     const failover = async (): Promise<void> => {
       await leader.kill();
