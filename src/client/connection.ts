@@ -53,7 +53,7 @@ export class Connection {
 
   /** Repeats the call until it succeeds. Rejects with ClientError. */
   async exchange<T>(call: Call<T>, policy: Policy): Promise<Exchanged<T>> {
-    const { retryMaxMs, maxTimeoutMs, onRetry } = this.settings;
+    const { retryMaxMs, maxTimeoutMs, onRetry, rotatingToken } = this.settings;
     const context = {
       http: this.#http,
       addresses: policy.leaderOnly ? this.#leader : this.#readers,
@@ -61,6 +61,7 @@ export class Connection {
       retryMaxMs,
       maxTimeoutMs,
       onRetry,
+      rotatingToken,
     };
     const link = linked([this.#closing.signal, ...(policy.signal ? [policy.signal] : [])]);
     try {

@@ -10,6 +10,7 @@ import { type Attempted, attempt, type Call, type Failure, leavesOpen, Supersede
 import { ClientError, type ClientErrorCode, type RetryReason } from './errors.ts';
 import type { Http } from './http.ts';
 import { type LeaderDiscovery, SILENT_MS } from './leader-discovery.ts';
+import type { RotatingToken } from './rotating-token.ts';
 import type { Retry } from './settings.ts';
 
 /** Redirects followed without a wait. More count as failures: two loggers may redirect to each other for a while. */
@@ -28,6 +29,7 @@ export interface ExchangeContext {
   readonly retryMaxMs: number;
   readonly maxTimeoutMs: number;
   readonly onRetry: (retry: Retry) => void;
+  readonly rotatingToken: RotatingToken | null;
 }
 
 export interface CallPolicy {
@@ -66,6 +68,8 @@ export class Exchange<T> {
   #firstFailureMs: number | null = null;
   /** Ends the leader discovery that the first failure started. */
   #endSearch: (() => void) | null = null;
+  /** Tokens of the token file that this call has tried in vain. Each is tried once, so a wrong token still fails the call. */
+  readonly #rejectedTokens: string[] = [];
 
   constructor(context: ExchangeContext, call: Call<T>, policy: CallPolicy) {
     this.#context = context;
@@ -89,9 +93,10 @@ export class Exchange<T> {
       // Awaiting only when necessary keeps requests in the order of their calls.
       const url = this.#addressNow() ?? (await this.#address());
       this.#attempts += 1;
+      const token = this.#context.rotatingToken?.current() ?? '';
       const result = await this.#attempt(url);
       if (result.kind === 'done') return { value: result.value, url, attempts: this.#attempts };
-      await this.#afterFailure(url, result);
+      await this.#afterFailure(url, token, result);
     }
   }
 
@@ -135,8 +140,10 @@ export class Exchange<T> {
     }
   }
 
-  async #afterFailure(url: string, failure: Failure): Promise<void> {
+  async #afterFailure(url: string, token: string, failure: Failure): Promise<void> {
     if (leavesOpen(failure)) this.#outcomeUnknown ||= this.#writes;
+    if (failure.kind === 'final' && failure.error.code === 'unauthorized')
+      return this.#switchToken(url, token, failure.error);
     if (failure.kind === 'final') throw this.#final(failure.error);
     if (failure.kind === 'redirect') return this.#follow(url, failure.to);
     if (this.#policy.final?.includes(failure.reason) || (this.#outcomeUnknown && !this.#policy.repeatable))
@@ -149,6 +156,19 @@ export class Exchange<T> {
     this.#report(url, failure.reason, failure.detail);
     if (failure.reason === 'timeout') this.#extendDeadline();
     if (failure.reason !== 'superseded') await this.#backOff(url, failure);
+  }
+
+  /** Throws unless the token file has another token to try. */
+  #switchToken(url: string, rejected: string, error: ClientError): void {
+    const { rotatingToken } = this.#context;
+    this.#rejectedTokens.push(rejected);
+    const mayRepeat = this.#policy.repeatable || !this.#outcomeUnknown;
+    if (mayRepeat && rotatingToken?.switchFrom(this.#rejectedTokens)) {
+      this.#report(url, 'unauthorized', error.message);
+      return;
+    }
+    const problem = rotatingToken?.problem;
+    throw this.#final(problem ? new ClientError(error.code, `${error.message}; ${problem}`, error) : error);
   }
 
   #extendDeadline(): void {

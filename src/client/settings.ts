@@ -1,6 +1,7 @@
 // The client's options, with their defaults and checks. An invalid option throws a TypeError at once instead of failing later.
 import type { Duplex } from 'node:stream';
 import type { RetryReason } from './errors.ts';
+import { RotatingToken } from './rotating-token.ts';
 
 /**
  * Opens a connection to a port of a host, under the names that the loggers use for themselves. The client adds TLS if needed. `signal`
@@ -47,6 +48,8 @@ export interface ClientOptions {
   readonly onRetry?: (retry: Retry) => void;
   /** Bearer token for the loggers; empty for none. A function is called for each request, so the token can be rotated. */
   readonly token?: string | (() => string);
+  /** Path of a file with the bearer token, instead of `token`; empty for none. The client notices when the file changes. */
+  readonly tokenFile?: string;
   /**
    * Authorities to trust for loggers with https:// URLs. If this is set or a target is https://, the client uses no http:// address
    * except the given targets.
@@ -94,6 +97,8 @@ export interface Settings {
   readonly maxTimeoutMs: number;
   readonly retryMaxMs: number;
   readonly access: Access;
+  /** The source of `access.token`; null without `tokenFile`. */
+  readonly rotatingToken: RotatingToken | null;
   /** Use no http:// URL except the seeds, so the token is never sent unencrypted by surprise. */
   readonly httpsOnly: boolean;
   readonly onRetry: (retry: Retry) => void;
@@ -121,6 +126,7 @@ function validPartition(partition: number): number {
 export function settingsOf(options: ClientOptions): Settings {
   const { target = [], consul, topic, onRetry = warnOfLongFailures(), dial = null } = options;
   const seeds = [target].flat().map(validUrl);
+  const rotatingToken = rotatingTokenOf(options);
   return {
     seeds,
     consul: consul === undefined ? null : validConsul(consul),
@@ -130,11 +136,18 @@ export function settingsOf(options: ClientOptions): Settings {
     connectTimeoutMs: positive('connectTimeoutMs', options.connectTimeoutMs, DEFAULT_CONNECT_TIMEOUT_MS),
     maxTimeoutMs: options.maxTimeoutMs === undefined ? 0 : positive('maxTimeoutMs', options.maxTimeoutMs, 0),
     retryMaxMs: positive('retryMaxMs', options.retryMaxMs, DEFAULT_RETRY_MAX_MS),
-    access: accessOf(options),
+    access: accessOf({ ...options, ...(rotatingToken && { token: () => rotatingToken.current() }) }),
+    rotatingToken,
     httpsOnly: options.ca !== undefined || seeds.some((url) => url.startsWith('https:')),
     onRetry,
     dial,
   };
+}
+
+function rotatingTokenOf({ token, tokenFile }: ClientOptions): RotatingToken | null {
+  if (!tokenFile) return null;
+  if (token) throw new TypeError('the options "token" and "tokenFile" cannot be used together');
+  return new RotatingToken(tokenFile);
 }
 
 const WARN_AFTER_MS = 5000;

@@ -14,6 +14,7 @@ import { jsonLog } from '../lib/json-log.ts';
 import { startProbes } from '../lib/probes.ts';
 import { asSettingError, EXIT_SOFTWARE, type Running } from '../lib/program.ts';
 import { withoutUserInfo } from '../lib/text.ts';
+import { sendableTokensIn } from '../lib/token-file.ts';
 import { Pace } from '../load/index.ts';
 import {
   type ConsulTrust,
@@ -21,7 +22,6 @@ import {
   type Followed,
   followFile,
   readAuthorities,
-  readToken,
 } from '../security/index.ts';
 import { VERSION } from '../version.ts';
 import { createProducerMetrics } from './metrics.ts';
@@ -91,38 +91,30 @@ export async function startProducer(environment: NodeJS.ProcessEnv): Promise<Run
   };
 }
 
-/** The producer's credentials, and the certificate authorities that it trusts. */
+/** The producer's credentials for Consul, and the certificate authorities that it trusts. */
 interface Trust {
-  readonly token: () => string;
   readonly ca: Followed<string> | null;
   readonly consul: ConsulTrust;
   stop(): void;
 }
 
 async function trustOf(config: ProducerConfig, out: PinoLogger): Promise<Trust> {
-  const { tokenFile, caFile } = config;
   const consul = await consulTrustOf(config, out);
-  const token = await followFile(tokenFile, readToken, {
-    variable: 'DLOG_TOKEN_FILE',
-    what: 'The token',
-    log: out,
-  });
-  const ca = await followFile(caFile, readAuthorities, {
+  const ca = await followFile(config.caFile, readAuthorities, {
     variable: 'DLOG_CA_FILE',
     what: "The loggers' certificate authorities",
     log: out,
   });
   return {
-    token: () => token?.current ?? '',
     ca,
     consul,
     stop() {
-      for (const each of [token, ca, consul]) each?.stop();
+      for (const each of [ca, consul]) each?.stop();
     },
   };
 }
 
-function producerOf(config: ProducerConfig, report: Report, { token, ca, consul }: Trust): Producer {
+function producerOf(config: ProducerConfig, report: Report, { ca, consul }: Trust): Producer {
   const id = config.producerId === null ? undefined : BigInt(config.producerId);
   if (id !== undefined && id > PRODUCER_ID_MAX)
     throw new ConfigError([`DLOG_PRODUCER_ID is ${id}: expected ${producerSettings.producerId.takes}`]);
@@ -131,13 +123,23 @@ function producerOf(config: ProducerConfig, report: Report, { token, ca, consul 
     ...(config.target === null
       ? { consul: { urls, cluster, token: consul.token, ca: consul.ca } }
       : { target: config.target }),
-    token,
+    tokenFile: usableTokenFile(config),
     ...(ca !== null && { ca: () => ca.current }),
     ...(id !== undefined && { id }),
     requestTimeoutMs: config.requestTimeoutMs,
     retryMaxMs: config.retryMaxMs,
     onRetry: (retry) => report.retry(retry),
   });
+}
+
+/** The client would throw a TypeError, which names no variable and has the exit code of a bug. */
+function usableTokenFile({ tokenFile }: ProducerConfig): string {
+  try {
+    if (tokenFile !== '') sendableTokensIn(tokenFile);
+    return tokenFile;
+  } catch (error) {
+    throw new ConfigError([`DLOG_TOKEN_FILE: ${messageOf(error)}`]);
+  }
 }
 
 function startedLine({ target, consulUrls, cluster, rate }: ProducerConfig, url: string): string {

@@ -27,4 +27,4 @@ export {
 export { inOrder } from './preparing.ts';
 export { readRemoteTokens } from './remote-tokens.ts';
 export { Reviews } from './reviews.ts';
-export { type RemoteTokens, readToken, readTokens, Tokens, tokenWith } from './tokens.ts';
+export { type RemoteTokens, readTokens, Tokens, tokenWith } from './tokens.ts';

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { CLUSTER_NAME } from '../contract/rbac.ts';
 import { messageOf } from '../errors.ts';
-import { linesOf } from './token-file.ts';
+import { linesOf } from '../lib/token-file.ts';
 import { digestOf, filesIn, MAX_TOKENS, type RemoteTokens } from './tokens.ts';
 
 /** Errors of the process, which say nothing about a file. */

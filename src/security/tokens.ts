@@ -8,8 +8,8 @@ import { hash } from 'node:crypto';
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { remoteTopicOf } from '../contract/rbac.ts';
+import { linesOf, MAX_FILE_BYTES } from '../lib/token-file.ts';
 import { type AccessRole, type Grant, limitsIn, Permissions, ROLES } from './permissions.ts';
-import { linesOf, MAX_FILE_BYTES, MAX_SENT_CHARS } from './token-file.ts';
 
 export const MAX_TOKENS = 256;
 const FILE_ROLES = [...ROLES, 'proxy'] as const;
@@ -154,13 +154,6 @@ function proxyIn(words: readonly string[]): { readonly proxy: ProxyHeaders } | s
   if (user === undefined || !isEachKnown || !words.every((word) => PROXY_WORD.test(word)))
     return "a proxy's token must be followed by user-header=…, and optionally by groups-header=… and prefix=…";
   return { proxy: { user: user.toLowerCase(), groups: groups?.toLowerCase(), prefix: prefix ?? '' } };
-}
-
-/** Reads the token that a client sends, from a file with only this token. */
-export async function readToken(file: string, last: string | null = null): Promise<string> {
-  const [line, more] = linesOf(file, await readFile(file), limitsIn, MAX_SENT_CHARS);
-  if (line === undefined || more !== undefined) throw new Error(`${file} must contain exactly one token`);
-  return line.token === last ? last : line.token;
 }
 
 /** Characters that need no encoding in a header field. */

@@ -1,7 +1,7 @@
 // Reads the files of collector.tokenSecret and collector.caSecret.
 import { readFileSync } from 'node:fs';
 import { messageOf } from '../errors.ts';
-import { linesOf, MAX_SENT_CHARS } from '../security/token-file.ts';
+import { sendableTokensIn } from '../lib/token-file.ts';
 
 /** Its message names the chart's value, and never has a token. */
 export class BadCredentials extends Error {}
@@ -16,10 +16,7 @@ function readAs<T>(value: string, read: () => T): T {
 
 /** The first token. The Secret may be one that the loggers read too, with limits, or with a second token during a rotation. */
 export const tokenIn = (file: string): string | undefined =>
-  readAs(
-    'collector.tokenSecret',
-    () => linesOf(file, readFileSync(file), () => ({}), MAX_SENT_CHARS)[0]?.token,
-  );
+  readAs('collector.tokenSecret', () => sendableTokensIn(file)[0]);
 
 export const authorityIn = (file: string): string =>
   readAs('collector.caSecret', () => readFileSync(file, 'utf8'));

@@ -3,7 +3,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { readToken, readTokens, tokenWith } from '../../../src/security/index.ts';
+import { readTokens, tokenWith } from '../../../src/security/index.ts';
 import { ROLES } from '../../../src/security/permissions.ts';
 
 const A = 'a'.repeat(32);
@@ -91,9 +91,3 @@ for (const [what, files, expected] of wrong)
       return true;
     });
   });
-
-test('a client reads its token from a file with exactly one', async (t) => {
-  const directory = await directoryWith(t, { one: `${A}\n`, two: `${A}\n${B}\n` });
-  assert.equal(await readToken(join(directory, 'one')), A);
-  await assert.rejects(readToken(join(directory, 'two')), /must contain exactly one token/);
-});

@@ -1,4 +1,5 @@
 // The syntax of a token file, for the loggers and their clients: one token per line, perhaps followed by more words. No error quotes the file's content.
+import { readFileSync } from 'node:fs';
 
 export const MAX_FILE_BYTES = 64 * 1024;
 /** The syntax of RFC 6750, 2.1. The minimum length prevents guessing. */
@@ -6,7 +7,7 @@ const TOKEN = /^[A-Za-z0-9\-._~+/]+=*$/;
 const MIN_TOKEN_CHARS = 16;
 const MAX_TOKEN_CHARS = 1024;
 /** A client may also send the token of a ServiceAccount. */
-export const MAX_SENT_CHARS = 8000;
+const MAX_SENT_CHARS = 8000;
 
 /** `parse` reads the words after a token, or returns their problem. */
 export function linesOf<Rest extends object>(
@@ -33,3 +34,7 @@ export function linesOf<Rest extends object>(
   if (tokens.length === 0) throw new Error(`${file} contains no token`);
   return tokens;
 }
+
+/** Returns at least one token, or throws. The file may be one that the loggers read too, so the words after a token are ignored. */
+export const sendableTokensIn = (file: string): string[] =>
+  linesOf(file, readFileSync(file), () => ({}), MAX_SENT_CHARS).map(({ token }) => token);
