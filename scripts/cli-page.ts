@@ -170,6 +170,9 @@ If the loggers use TLS, pass the certificate authority with \`--ca-file\`. dlog 
 the context's namespace, or in the namespace given to a search with \`-n\`, dlog uses the Helm release that has \`api.kubernetesAccess\` enabled. It finds that release by its ClusterRole, which every user can see and no
 tenant can create. \`dlog logs\` tries that release first. To use any other release, pass \`--release NAMESPACE/NAME\`.
 
+If the cluster has several releases, set \`DLOG_RELEASE\` once instead, for example with \`export DLOG_RELEASE=logs/distributed-logger\`. The variable is the default of \`--release\`, and does not turn on \`--kube\`.
+dlog ignores it when an option selects other loggers: \`--release\`, a \`--selector\` for logger pods or, in a command that does not search, \`-n\` with another namespace.
+
 A kubeconfig credential plugin may prompt you, but must finish within \`--timeout\`. dlog ignores the fields \`tokenFile\` and \`as-groups\` of a kubeconfig user.
 The Role \`distributed-logger-connect\` grants the permissions that you need in the loggers' namespace:
 

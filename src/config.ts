@@ -511,7 +511,7 @@ export type ProducerConfig = Values<typeof producerSettings>;
 
 const PREFIX = 'DLOG_';
 /** Read only by the command line. */
-const OF_DLOG = ['DLOG_URL', 'DLOG_TOKEN'];
+const OF_DLOG = ['DLOG_URL', 'DLOG_TOKEN', 'DLOG_RELEASE'];
 
 export const KNOWN_VARIABLES: ReadonlySet<string> = new Set([
   ...[loggerSettings, producerSettings].flatMap((table) =>

@@ -16,6 +16,7 @@ import { CliError } from './failures.ts';
 import type { GlobalOptions } from './global-options.ts';
 import type { KubeOptions } from './kube/index.ts';
 import { withKubectlSpellings } from './kubectl-flags.ts';
+import { release as validRelease } from './option-values.ts';
 import { jsonLine } from './output.ts';
 import { commandFirst } from './word-order.ts';
 
@@ -175,7 +176,7 @@ function invocationOf(parsed: Parent, typed: GlobalOptions, environment: Environ
       local: given.kube || targets.target || targets.consul ? [] : LOCAL_URLS,
       ...(given.kube && !asksForKube && { withoutKubeconfig: LOCAL_URLS }),
       tokensDir: (!namesLoggers && !namesToken && environment.DLOG_API_TOKENS_DIR) || null,
-      kube: given.kube ? kubeOptionsOf(given, behaviour) : null,
+      kube: given.kube ? kubeOptionsOf(given, behaviour, environment) : null,
       podNamespaces: behaviour.searches ? [...new Set(given.namespace)] : [],
       podSelector: behaviour.followsKubectl && selector,
       cluster: given.cluster,
@@ -188,8 +189,10 @@ function invocationOf(parsed: Parent, typed: GlobalOptions, environment: Environ
   }
 }
 
-function kubeOptionsOf(given: GlobalOptions, { searches, followsKubectl }: Behaviour): KubeOptions {
-  const [release, ofRelease] = given.release?.split('/').reverse() ?? [];
+function kubeOptionsOf(given: GlobalOptions, behaviour: Behaviour, environment: Environment): KubeOptions {
+  const { searches, followsKubectl } = behaviour;
+  const selected = given.release ?? defaultRelease(given, behaviour, environment);
+  const [release, ofRelease] = selected?.split('/').reverse() ?? [];
   const namesOne = !followsKubectl && !(searches && new Set(given.namespace).size > 1);
   return {
     ...given,
@@ -199,6 +202,22 @@ function kubeOptionsOf(given: GlobalOptions, { searches, followsKubectl }: Behav
     prefersTrusted: followsKubectl,
     namesNamespace: ofRelease !== undefined || (!searches && given.namespace !== undefined),
   };
+}
+
+/** $DLOG_RELEASE, unless an option selects other loggers. In a search, -n selects pod logs instead. */
+function defaultRelease(
+  { selector, namespace }: GlobalOptions,
+  { searches }: Behaviour,
+  { DLOG_RELEASE: release }: Environment,
+): string | undefined {
+  if (!release || selector !== undefined) return undefined;
+  const named = searches ? undefined : namespace?.at(-1);
+  if (named !== undefined && release.includes('/') && !release.startsWith(`${named}/`)) return undefined;
+  try {
+    return validRelease(release);
+  } catch (error) {
+    throw new Error(`DLOG_RELEASE is ${JSON.stringify(release)}. ${messageOf(error)}`);
+  }
 }
 
 /** Conflicts that commander cannot express. */

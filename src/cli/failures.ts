@@ -230,7 +230,7 @@ export const HINTS: Readonly<Record<FailureCode, string>> = {
     "you need to list pods, and to get and create pods/portforward, in the loggers' namespace. An administrator grants both there: kubectl create rolebinding NAME --namespace NAMESPACE --role distributed-logger-connect --user YOU",
   'kube-no-loggers':
     'select the loggers with --release NAMESPACE/NAME and --context, or other labels with --selector; kubectl get pods -A -l app.kubernetes.io/name=distributed-logger finds loggers',
-  'kube-several-releases': 'select one with --release NAMESPACE/NAME',
+  'kube-several-releases': 'select one with --release NAMESPACE/NAME, or set $DLOG_RELEASE to that value',
   'kube-untrusted': 'name the loggers with --release NAMESPACE/NAME',
   failed: 'see dlog COMMAND --help',
 };

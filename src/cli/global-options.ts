@@ -48,7 +48,7 @@ export const withGlobalOptions = (dlog: Command) =>
     .addOption(
       new Option(
         '--release <name>',
-        'Helm release to use if there are several, as NAME or NAMESPACE/NAME',
+        'Helm release to use if there are several, as NAME or NAMESPACE/NAME (default: $DLOG_RELEASE)',
       ).argParser(release),
     )
     .addOption(

@@ -228,6 +228,35 @@ test('the token comes from an option, a file or the environment', async (t) => {
   assert.throws(() => tokenOf('--token-file', `${file}-not`), UsageError);
 });
 
+test('DLOG_RELEASE is the default of --release, unless an option selects other loggers', () => {
+  const foundBy = (line: string, DLOG_RELEASE = 'logs/main') => {
+    const { namespace, release } = parse(line, { DLOG_RELEASE }).kube;
+    return `${namespace ?? ''}/${release ?? ''}`;
+  };
+  for (const line of [
+    'status --kube',
+    'status --kube -n logs',
+    'search --kube -n shop',
+    'logs -n shop -l a=b',
+  ])
+    assert.equal(foundBy(line), 'logs/main', line);
+  assert.equal(foundBy('status --kube --release other'), '/other');
+  assert.equal(foundBy('status --kube -n log'), 'log/');
+  assert.equal(foundBy('status --kube -l a=b'), '/');
+  assert.equal(foundBy('status --kube -n staging', 'main'), 'staging/main');
+  assert.equal(foundBy('status --kube', ''), '/');
+  assert.throws(() => foundBy('status --kube', 'a/b/c'), {
+    name: 'UsageError',
+    message: /^DLOG_RELEASE is "a\/b\/c". Expected a name/,
+  });
+});
+
+test('DLOG_RELEASE does not turn on --kube, and the variable of a logger pod selects no release', () => {
+  for (const line of ['status', 'logs --url http://a'])
+    assert.equal(parse(line, { DLOG_RELEASE: 'a/b/c' }).kube, null);
+  assert.equal(parse('status --kube', { DLOG_HELM_RELEASE: 'main' }).kube.release, undefined);
+});
+
 test('a usage error suggests similar words and the help', () => {
   const hintOf = (line: string): string | null => {
     try {
