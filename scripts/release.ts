@@ -4,7 +4,7 @@ import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join, resolve } from 'node:path';
+import { dirname, join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { parse } from 'yaml';
 
@@ -89,6 +89,11 @@ function buildImage({ version, registry, folder, scratch }: Release, platforms: 
 function packCommand({ version, folder }: Release): void {
   run('npm', 'pack', '--loglevel=error', '--pack-destination', folder);
   fs.renameSync(join(folder, `${NAME}-${version}.tgz`), join(folder, `dlog-${version}.tgz`));
+}
+
+/** Writes distributed-logger-client-VERSION.tgz, for applications that need neither dlog nor the chart. */
+function packClient({ folder }: Release): void {
+  run('npm', 'pack', `./${dirname(CLIENT)}`, '--loglevel=error', '--pack-destination', folder);
 }
 
 /** Makes the published image and runbooks the defaults of the chart in `directory`, and lets its README fetch the published chart. */
@@ -193,6 +198,7 @@ function main(): void {
   using scratch = fs.mkdtempDisposableSync(join(tmpdir(), `${NAME}-release-`));
   const release = { version, registry, runbooks, folder: resolve(folder), scratch: scratch.path };
   packCommand(release);
+  packClient(release);
   writeBill(release);
   packChartAndManual(release);
   buildImage(release, values.platform);

@@ -108,6 +108,7 @@ describe('a release', () => {
   step('has a checksum for each of its files', async () => {
     const files = [
       `distributed-logger-${version}.tgz`,
+      `distributed-logger-client-${version}.tgz`,
       `dlog-${version}.tgz`,
       `image-${version}.tar`,
       `manual-${version}.tar.gz`,
@@ -116,6 +117,15 @@ describe('a release', () => {
     ].sort();
     assert.deepEqual((await readdir(user.project)).sort(), ['SHA256SUMS', ...files]);
     assert.equal(await shell('sha256sum --check SHA256SUMS'), files.map((file) => `${file}: OK\n`).join(''));
+  });
+
+  step("has the client's package, which an application can install", async () => {
+    const [install] = /^npm install PATH.*/m.exec(read('docs/reference/client.md'));
+    const program = `console.log(typeof require("@distributed-logger/client").Producer, typeof require("@distributed-logger/client/pino").default)`;
+    const printed = await shell(
+      `mkdir ../application && cd ../application && echo {} > package.json && ${install.replace('PATH/TO', user.project)} >&2 && node --eval '${program}'`,
+    );
+    assert.equal(printed, 'function function\n');
   });
 
   step('gives the attestations the digests that the registry has', async () => {

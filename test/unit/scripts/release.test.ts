@@ -20,9 +20,11 @@ test('the tag must name the version of the program, the client and the chart', (
 });
 
 test("the manual's commands name the files of this version", () => {
-  const pages = read('docs/how-to/install.md') + read('docs/reference/start.md');
+  const pages = ['how-to/install.md', 'reference/start.md', 'reference/client.md']
+    .map((page) => read('docs', page))
+    .join('');
   assert.deepEqual(
-    new Set(pages.match(/(?<=(?:image|dlog|manual|logger)[-:])\d+\.\d+\.\d+/g)),
+    new Set(pages.match(/(?<=(?:image|dlog|manual|logger|client)[-:])\d+\.\d+\.\d+/g)),
     new Set([version]),
   );
 });
