@@ -53,6 +53,18 @@ describe('the notes of the chart', () => {
     assert.doesNotMatch(text, /logger\.retentionBytes/, 'it would cut the budget of pod logs');
   });
 
+  it('say that Pod Security can refuse the collector, in a remote cluster too', async () => {
+    const remote = [
+      `--values=${chartDirectory}/values-remote.yaml`,
+      ...set('collector.endpoint=https://logs.test,collector.clusterName=prod,collector.tokenSecret.name=t'),
+    ];
+    for (const parameters of [set('collector.enabled=true'), remote]) {
+      const text = await notes(...parameters, ...set('collector.namespace=agents'));
+      assert.match(text, /namespace "agents" allows the privileged Pod Security/);
+    }
+    assert.doesNotMatch(await notes(), /Pod Security/);
+  });
+
   it('fit on one screen', async () => {
     for (const [values, lines] of Object.entries({ 'values.yaml': 32, 'values-pods.yaml': 38 })) {
       const text = await notes('--values', `${chartDirectory}/${values}`);
