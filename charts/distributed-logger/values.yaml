@@ -19,6 +19,9 @@ image:
 # Image pull Secrets for a private registry, in the same format as in a pod spec. They apply to every pod.
 imagePullSecrets: []
 
+# Additional labels for every pod of the chart, including those of Jobs and of `helm test`. The podLabels of a role, such as logger.podLabels, override them. Changing them restarts the pods.
+podLabels: {}
+
 # Security context for the pods that run the distributed-logger image. The default meets the restricted Pod Security Standard. OpenShift assigns user and group ids itself, so on OpenShift set runAsUser, runAsGroup and fsGroup to null, both here and in consul.podSecurityContext.
 podSecurityContext:
   runAsNonRoot: true
@@ -117,6 +120,13 @@ logger:
 secrets:
   # Run a Job that generates the Secrets for api.tokens, peers.tls, consul and the collector, unless you specify your own. The API, replication and the bundled Consul then require credentials. This does not enable api.tls. false: the API, replication and Consul are open to every pod, unless you protect them with your own Secrets. To change it in a running release, follow docs/how-to/secure.md.
   generate: true
+  # Resource requests and limits of the Job, for which every install and upgrade waits. Its pod uses the nodeSelector, tolerations and priorityClassName of the loggers.
+  resources:
+    requests:
+      cpu: 100m
+      memory: 64Mi
+    limits:
+      memory: 192Mi
 
 api:
   # Let every client read, append and delete records without a token, including all collected pod logs. Replication and Consul still require credentials.
@@ -535,7 +545,7 @@ networkPolicy:
   # Ports that the alert sender can connect to at any address, in addition to the ports in alerts.alertmanagers. List the ports of the pods behind the Service of Alertmanager.
   alertmanagerPorts: [9093]
   kubernetesApi:
-    # Address ranges (CIDRs) of the Kubernetes API that the loggers and the collector can connect to. Empty: any address, on the ports in networkPolicy.kubernetesApi.ports.
+    # Address ranges (CIDRs) of the Kubernetes API that the loggers, the collector and the Job that generates Secrets can connect to. Empty: any address, on the ports in networkPolicy.kubernetesApi.ports.
     cidrs: []
     # Ports of the Kubernetes API: both the port of its Service and the target port behind it.
     ports: [443, 6443]

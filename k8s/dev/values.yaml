@@ -20,6 +20,10 @@ producer:
   resources:
     limits: {memory: 384Mi}
 
+secrets:
+  resources:
+    limits: {memory: 384Mi}
+
 collector:
   containerSecurityContext:
     readOnlyRootFilesystem: false

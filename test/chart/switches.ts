@@ -107,6 +107,12 @@ export const SWITCHES: Readonly<Record<string, Switch>> = {
     line: 'imagePullSecrets:',
     changes: [ACL, PRODUCER, TEST, LOGGERS, CONSUL],
   },
+  podLabels: {
+    value: { team: 'blue' },
+    within: 'secure',
+    line: 'team: blue',
+    changes: [ACL, PRODUCER, TEST, LOGGERS, CONSUL],
+  },
   podSecurityContext: {
     value: { runAsUser: 7001 },
     within: 'secure',
@@ -244,7 +250,16 @@ export const SWITCHES: Readonly<Record<string, Switch>> = {
     value: true,
     within: 'secure',
     line: 'name: distributed-logger-generated-api-tokens',
-    changes: [LOGGERS, ...['Job', 'ServiceAccount', 'Role', 'RoleBinding'].map((kind) => `${kind}/-secrets`)],
+    changes: [
+      LOGGERS,
+      ...['Job', 'ServiceAccount', 'Role', 'RoleBinding', 'NetworkPolicy'].map((kind) => `${kind}/-secrets`),
+    ],
+  },
+  'secrets.resources': {
+    value: { requests: { cpu: '7' } },
+    within: 'defaults',
+    line: 'cpu: "7"',
+    changes: ['Job/-secrets'],
   },
   'api.open': {
     value: true,

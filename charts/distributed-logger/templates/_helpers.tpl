@@ -105,6 +105,15 @@ app.kubernetes.io/managed-by: {{ $root.Release.Service }}
 helm.sh/chart: {{ printf "%s-%s" $root.Chart.Name $root.Chart.Version | replace "+" "_" }}
 {{- end -}}
 
+{{/* The labels of a pod. Those of its role override podLabels. Takes (list $ "component" <labels of the role>). */}}
+{{- define "distributed-logger.podLabels" -}}
+{{- $labels := dict -}}
+{{- range list (first .).Values.podLabels (last .) (include "distributed-logger.selectorLabels" . | fromYaml) -}}
+{{- range $key, $value := . }}{{ $_ := set $labels $key $value }}{{ end -}}
+{{- end -}}
+{{- toYaml $labels -}}
+{{- end -}}
+
 {{/* The fields that all pods have. Takes (list $ "component" <values of the role> <security context>). */}}
 {{- define "distributed-logger.podSettings" -}}
 {{- $role := index . 2 -}}

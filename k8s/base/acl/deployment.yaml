@@ -20,9 +20,9 @@ spec:
   template:
     metadata:
       labels:
-        app.kubernetes.io/name: distributed-logger
-        app.kubernetes.io/instance: distributed-logger
         app.kubernetes.io/component: acl
+        app.kubernetes.io/instance: distributed-logger
+        app.kubernetes.io/name: distributed-logger
       annotations:
         checksum/config: e8e65e2f2dafaed25ad8dbdaf073018d34e57009cfb38c168396225de41222d0
     spec:

@@ -24,9 +24,9 @@ spec:
   template:
     metadata:
       labels:
-        app.kubernetes.io/name: distributed-logger
-        app.kubernetes.io/instance: distributed-logger
         app.kubernetes.io/component: consul
+        app.kubernetes.io/instance: distributed-logger
+        app.kubernetes.io/name: distributed-logger
       annotations:
         checksum/config: 52a8638bb8c628bab99011d0b11c94eb51a6c9dfa33ec778c6b4834b6a2936d7
         kubectl.kubernetes.io/default-container: consul

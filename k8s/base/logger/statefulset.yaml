@@ -27,9 +27,9 @@ spec:
     metadata:
       # Without the label distributed-logger/role, which the loggers set themselves.
       labels:
-        app.kubernetes.io/name: distributed-logger
-        app.kubernetes.io/instance: distributed-logger
         app.kubernetes.io/component: logger
+        app.kubernetes.io/instance: distributed-logger
+        app.kubernetes.io/name: distributed-logger
         # For the Services of the next version of the chart, which can select by it only once every pod has it.
         distributed-logger/statefulset: distributed-logger
       annotations:

@@ -21,9 +21,9 @@ spec:
   template:
     metadata:
       labels:
-        app.kubernetes.io/name: distributed-logger
-        app.kubernetes.io/instance: distributed-logger
         app.kubernetes.io/component: producer
+        app.kubernetes.io/instance: distributed-logger
+        app.kubernetes.io/name: distributed-logger
     spec:
       serviceAccountName: distributed-logger-producer
       automountServiceAccountToken: false

@@ -23,11 +23,11 @@ spec:
   ttlSecondsAfterFinished: 600
   template:
     metadata:
+      # A mesh's sidecar would keep the Job from ending.
       labels:
-        app.kubernetes.io/name: distributed-logger
-        app.kubernetes.io/instance: distributed-logger
         app.kubernetes.io/component: secrets
-        # A mesh's sidecar would keep the Job from ending.
+        app.kubernetes.io/instance: distributed-logger
+        app.kubernetes.io/name: distributed-logger
         sidecar.istio.io/inject: "false"
       annotations:
         linkerd.io/inject: disabled
@@ -62,7 +62,7 @@ spec:
             limits:
               memory: 192Mi
             requests:
-              cpu: 10m
+              cpu: 100m
               memory: 64Mi
           securityContext:
             allowPrivilegeEscalation: false

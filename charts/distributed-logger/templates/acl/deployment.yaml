@@ -18,7 +18,7 @@ spec:
   template:
     metadata:
       labels:
-        {{- include "distributed-logger.selectorLabels" (list . "acl") | nindent 8 }}
+        {{- include "distributed-logger.podLabels" (list . "acl" dict) | nindent 8 }}
       annotations:
         checksum/config: {{ include "distributed-logger.aclConfig" . | sha256sum }}
     spec:

@@ -27,11 +27,8 @@ spec:
   template:
     metadata:
       labels:
-        {{- include "distributed-logger.selectorLabels" (list . "alerts") | nindent 8 }}
+        {{- include "distributed-logger.podLabels" (list . "alerts" .Values.alerts.podLabels) | nindent 8 }}
         {{- include "distributed-logger.clientLabel" . | nindent 8 }}
-        {{- with .Values.alerts.podLabels }}
-        {{- toYaml . | nindent 8 }}
-        {{- end }}
       {{- with .Values.alerts.podAnnotations }}
       annotations:
         {{- toYaml . | nindent 8 }}

@@ -33,10 +33,7 @@ spec:
 {{- $hasSidecar := include "distributed-logger.aclIsSidecar" . }}
     metadata:
       labels:
-        {{- include "distributed-logger.selectorLabels" (list . "consul") | nindent 8 }}
-        {{- with .Values.consul.podLabels }}
-        {{- toYaml . | nindent 8 }}
-        {{- end }}
+        {{- include "distributed-logger.podLabels" (list . "consul" .Values.consul.podLabels) | nindent 8 }}
       annotations:
         checksum/config: {{ cat (include "distributed-logger.consulConfig" .) (ternary (include "distributed-logger.consulTelemetry" .) "" .Values.monitoring.enabled) (.Values.consul.extraConfig | default "") | trim | sha256sum }}
         kubectl.kubernetes.io/default-container: consul

@@ -41,7 +41,7 @@ spec:
       template:
         metadata:
           labels:
-            {{- include "distributed-logger.selectorLabels" (list . "export") | nindent 12 }}
+            {{- include "distributed-logger.podLabels" (list . "export" dict) | nindent 12 }}
           {{- with .Values.export.podAnnotations }}
           annotations:
             {{- toYaml . | nindent 12 }}

@@ -36,12 +36,9 @@ spec:
     metadata:
       # Without the label distributed-logger/role, which the loggers set themselves.
       labels:
-        {{- include "distributed-logger.selectorLabels" (list . "logger") | nindent 8 }}
+        {{- include "distributed-logger.podLabels" (list . "logger" .Values.logger.podLabels) | nindent 8 }}
         # For the Services of the next version of the chart, which can select by it only once every pod has it.
         distributed-logger/statefulset: {{ include "distributed-logger.fullname" . }}
-        {{- with .Values.logger.podLabels }}
-        {{- toYaml . | nindent 8 }}
-        {{- end }}
       annotations:
         kubectl.kubernetes.io/default-container: logger
         checksum/config: {{ include "distributed-logger.loggerConfig" . | sha256sum }}

@@ -19,10 +19,7 @@ spec:
   template:
     metadata:
       labels:
-        {{- include "distributed-logger.selectorLabels" (list . "producer") | nindent 8 }}
-        {{- with .Values.producer.podLabels }}
-        {{- toYaml . | nindent 8 }}
-        {{- end }}
+        {{- include "distributed-logger.podLabels" (list . "producer" .Values.producer.podLabels) | nindent 8 }}
       {{- with .Values.producer.podAnnotations }}
       annotations:
         {{- toYaml . | nindent 8 }}

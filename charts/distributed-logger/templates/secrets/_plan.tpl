@@ -142,7 +142,7 @@ lists the names twice, at most 128 KiB. So the list ends at 40,000 characters or
 {{- end -}}
 {{- end -}}
 
-{{/* The metadata of the Job and its rights, which exist only while it runs. Argo CD makes it a PreSync hook. Takes (list $ weight). */}}
+{{/* The metadata of the Job and of the objects that exist only while it runs. Argo CD makes it a PreSync hook. Takes (list $ weight). */}}
 {{- define "distributed-logger.secretsHook" -}}
 name: {{ include "distributed-logger.fullname" (first .) }}-secrets
 labels:

@@ -11,6 +11,8 @@
 {{- if .isWanted }}{{ $marks = append $marks (dict "selector" $selector "mark" .mark) }}{{ end }}
 {{- end }}
 {{- $closing := dict "marks" $marks "advice" (include "distributed-logger.closingAdvice" (list . "$(POD_NAMESPACE)")) }}
+{{- $pod := include "distributed-logger.podSettings" (list . "secrets" (pick .Values.logger "nodeSelector" "tolerations" "priorityClassName") .Values.podSecurityContext) | fromYaml }}
+{{- include "distributed-logger.copyExtraObjects" (list . $pod) }}
 apiVersion: batch/v1
 kind: Job
 metadata:
@@ -27,16 +29,15 @@ spec:
   ttlSecondsAfterFinished: 600
   template:
     metadata:
+      # A mesh's sidecar would keep the Job from ending.
       labels:
-        {{- include "distributed-logger.selectorLabels" (list . "secrets") | nindent 8 }}
-        # A mesh's sidecar would keep the Job from ending.
-        sidecar.istio.io/inject: "false"
+        {{- include "distributed-logger.podLabels" (list . "secrets" (dict "sidecar.istio.io/inject" "false")) | nindent 8 }}
       annotations:
         linkerd.io/inject: disabled
     spec:
       restartPolicy: Never
       serviceAccountName: {{ include "distributed-logger.fullname" . }}-secrets
-      {{- include "distributed-logger.podSettings" (list . "secrets" (pick .Values.logger "nodeSelector" "tolerations" "priorityClassName") .Values.podSecurityContext) | nindent 6 }}
+      {{- toYaml $pod | nindent 6 }}
       containers:
         - name: secrets
           image: {{ include "distributed-logger.image" . }}
@@ -50,7 +51,7 @@ spec:
             {{- include "distributed-logger.podNamespaceEnv" . | nindent 12 }}
           terminationMessagePolicy: FallbackToLogsOnError
           resources:
-            {{- toYaml .Values.producer.resources | nindent 12 }}
+            {{- toYaml .Values.secrets.resources | nindent 12 }}
           securityContext:
             {{- toYaml (.Values.containerSecurityContext | default dict) | nindent 12 }}
 {{- end }}

@@ -8,7 +8,7 @@ metadata:
   name: {{ include "distributed-logger.fullname" . }}-test
   {{- include "distributed-logger.namespace" $ }}
   labels:
-    {{- include "distributed-logger.labels" (list . "test") | nindent 4 }}
+    {{- include "distributed-logger.podLabels" (list . "test" (include "distributed-logger.labels" (list . "test") | fromYaml)) | nindent 4 }}
   annotations:
     helm.sh/hook: test
     helm.sh/hook-delete-policy: before-hook-creation{{ if include "distributed-logger.deletesTest" . }},hook-succeeded,hook-failed{{ end }}
