@@ -61,7 +61,7 @@ class Pacer {
   /** A listener starts the flow of the body, so it must wait for that of a route which may read it. */
   #watchChunks(request: IncomingMessage): void {
     const watch = (): void => void request.on('data', this.#onChunk);
-    if (request.method === 'POST' || request.method === 'PUT') request.once('resume', watch);
+    if (['POST', 'PUT', 'PATCH'].includes(request.method ?? '')) request.once('resume', watch);
     else watch();
   }
 
