@@ -12,6 +12,8 @@ import type { Connections } from './connections/connections.ts';
 import { noticeHttp2 } from './connections/http2.ts';
 import { refuseEarly } from './connections/overload.ts';
 import { type ApiContext, type ApiMetrics, countWhenClosed } from './context.ts';
+import { forwardToLeader, wantsForwarding } from './leader/forward.ts';
+import { redirectTarget } from './leader/redirect.ts';
 import { answerClientError, answerError, type ProblemParts } from './problems.ts';
 import { headProblem } from './request/head.ts';
 import { PROBE_ROUTES } from './routes/status.ts';
@@ -87,12 +89,8 @@ function adjust(server: Server): void {
   server.closeIdleConnections = () => {};
 }
 
-function hooks(
-  app: FastifyInstance,
-  { connections, hosts }: ApiContext,
-  metrics: ApiMetrics,
-  parts: ProblemParts,
-): void {
+function hooks(app: FastifyInstance, context: ApiContext, metrics: ApiMetrics, parts: ProblemParts): void {
+  const { connections, hosts, service } = context;
   const allowed = new AllowedMethods();
   allowed.watch(app);
   app.decorateRequest('sample');
@@ -113,7 +111,12 @@ function hooks(
     throw allowed.refusal(request.method, request.url);
   });
   app.setErrorHandler((error, request, reply) => {
-    request.sample.code = answerError(error, request, reply, parts);
+    const refuse = (failure: unknown): void => {
+      request.sample.code = answerError(failure, request, reply, parts);
+    };
+    if (redirectTarget(error, service) !== null && wantsForwarding(request))
+      forwardToLeader(request, reply, context).catch(refuse);
+    else refuse(error);
   });
 }
 

@@ -113,6 +113,10 @@ declare module 'fastify' {
   interface FastifyRequest {
     sample: Sample;
   }
+  interface FastifyContextConfig {
+    /** The largest body of a route to which the limit for appends does not apply. */
+    bodyBytes?: number;
+  }
 }
 
 const METHODS = new Set(['GET', 'HEAD', 'POST', 'PUT', 'PATCH', 'DELETE', 'OPTIONS']);
@@ -130,6 +134,9 @@ const APPEND_ROUTES: readonly (string | undefined)[] = [
   LOKI_OTLP_ROUTE,
   LOKI_PUSH_ROUTE,
 ];
+
+export const isAppend = (method: string, route: string | undefined): boolean =>
+  method === 'POST' && APPEND_ROUTES.includes(route);
 
 /** The pattern of the route for appends that this URL belongs to, if any. */
 export function appendRouteOf(url = ''): string | undefined {
@@ -151,7 +158,7 @@ export function countWhenClosed(
     const seconds = (performance.now() - startedMs) / 1000;
     const status = response.headersSent ? response.statusCode : 0;
     metrics.onRequest({ route: route ?? 'none', method, status, seconds });
-    if (method === 'POST' && APPEND_ROUTES.includes(route)) metrics.onAppend({ ...sample, seconds });
+    if (isAppend(method, route)) metrics.onAppend({ ...sample, seconds });
   });
   return sample;
 }

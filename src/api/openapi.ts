@@ -147,7 +147,10 @@ export const json = (description: string, schema: object) => ({
 
 const REDIRECTED = {
   '307': {
-    ...json('Another logger is the leader: send the same request there', REDIRECT),
+    ...json(
+      'Another logger is the leader: send the same request there. A request with a token is forwarded instead',
+      REDIRECT,
+    ),
     headers: {
       Location: { description: 'The same path and query at the leader', schema: { type: 'string' } },
     },

@@ -109,6 +109,7 @@ export function createApi(options: ApiOptions): Api {
     searchReaders.stop();
     searchFollowers.stop();
     lokiQueries.stop();
+    context.forwarder.stop();
     connections.close();
     const timer = setTimeout(() => connections.destroyAll(), deadlineMs);
     await Promise.all([listeners.close(), app.close()]);

@@ -2,6 +2,7 @@
 // type of an error shows whether the request may have reached the server.
 
 import { Agent, type Dispatcher } from 'undici';
+import { FOLLOWS_REDIRECTS } from '../contract/index.ts';
 import { Deadline } from '../lib/deadline.ts';
 import { BATCHES_PER_PRODUCER } from '../limits.ts';
 import { ConnectError, ConnectTimeout, connectorFor } from './connect.ts';
@@ -92,7 +93,8 @@ export class Http {
   ): Promise<T> {
     const { origin, prefix } = this.#partsOf(base);
     const token = toLogger ? this.#access.token() : '';
-    const headers = token === '' ? given : { ...given, authorization: `Bearer ${token}` };
+    const headers =
+      token === '' ? given : { ...given, authorization: `Bearer ${token}`, [FOLLOWS_REDIRECTS]: 'true' };
     const incoming = new Incoming(() => deadline.restart());
     // The request may have to wait for a connection.
     const allowedMs = timeoutMs + this.#connectTimeout.addedMs;

@@ -37,6 +37,9 @@ export const prefersMinimal = (field: string | string[] = ''): boolean =>
     .split(',')
     .some((one) => one.trim() === PREFER_MINIMAL.prefer);
 
+/** With this header field set to `true`, a request with a token is redirected to the leader instead of forwarded. */
+export const FOLLOWS_REDIRECTS = 'dlog-follows-redirects';
+
 export const JSON_TYPE = 'application/json';
 export const PROBLEM = 'application/problem+json';
 /** One record batch, in the format of the log (docs/internals/on-disk-format.md). */

@@ -14,6 +14,8 @@ export interface AuditEntry {
   readonly kind: AuditKind;
   readonly identity: Identity | null;
   readonly address: string;
+  /** The client's address according to a follower. A client can forge it, so it never replaces `address`. */
+  readonly forwardedFor?: string | undefined;
   /** The id of an operation of the HTTP API, or the name of one of Kafka's APIs. */
   readonly action: string;
   readonly topics: readonly string[];
@@ -90,6 +92,7 @@ export class Audit {
       user,
       proxy: identity?.requester ? identity.name : identity?.proxy?.name,
       address,
+      forwardedFor: entry.forwardedFor,
       action,
       topics: isStranger ? [] : topics.slice(0, TOPICS_MAX).map((topic) => topic.slice(0, NAME_CHARS_MAX)),
       moreTopics: topics.length > TOPICS_MAX ? topics.length - TOPICS_MAX : undefined,

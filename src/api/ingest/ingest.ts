@@ -79,7 +79,7 @@ export async function ingest(
       return answer;
     };
     const isIdempotent = job.producer !== null;
-    const forwarded = { url, headers, body, address };
+    const forwarded = { method: 'POST', url, headers, body, address, isAppend: true };
     const answer = await deliver({ request: forwarded, isIdempotent, left, storeHere }, context);
     if (sample.code !== 'ok') sample.code = 'forwarded';
     // After an error, a socket may still be sending it.

@@ -1,12 +1,12 @@
-// Brings a body to the leader, which may be this logger. While leadership changes, it tries again for a few seconds, but only if nothing
+// Brings a request to the leader, which may be this logger. While leadership changes, it tries again for a few seconds, but only if nothing
 // was stored or the log recognizes a repeat.
 import { setTimeout as delay } from 'node:timers/promises';
-import type { LeaderAddress } from '../../contract/index.ts';
+import { type LeaderAddress, PROBLEM } from '../../contract/index.ts';
 import { LoggerError } from '../../errors.ts';
 import type { LoggerService } from '../../service/index.ts';
 import type { ApiContext } from '../context.ts';
 import type { Answer } from '../problems.ts';
-import { FORWARDED, type Forwarded } from './forwarder.ts';
+import { FORWARDED, type Forwarded, type LeaderAnswer } from './forwarder.ts';
 
 export interface Delivery {
   readonly request: Forwarded;
@@ -14,8 +14,8 @@ export interface Delivery {
   readonly isIdempotent: boolean;
   /** Aborts when the client has left. */
   readonly left: AbortSignal;
-  /** Stores the body while this logger leads. */
-  readonly storeHere: () => Promise<Answer>;
+  /** Stores the body while this logger leads. Without it, the logger forwards the request to itself. */
+  readonly storeHere?: () => Promise<Answer>;
 }
 
 /** The pause grows, because thousands of requests may wait during an election. */
@@ -25,7 +25,7 @@ const PAUSE_MAX_MS = 800;
 const LEADER_CHANGES: readonly unknown[] = ['no-leader', 'not-leader', 'shutting-down'];
 
 /** Resolves with the answer of the leader. One of another logger may be an error. */
-export async function deliver(delivery: Delivery, context: ApiContext): Promise<Answer> {
+export async function deliver(delivery: Delivery, context: ApiContext): Promise<LeaderAnswer> {
   const deadlineMs = performance.now() + context.bounds.leaderWaitMs;
   // The follower that has passed a request on does the waiting.
   const mayRepeat = delivery.request.headers[FORWARDED] === undefined;
@@ -48,32 +48,49 @@ export async function deliver(delivery: Delivery, context: ApiContext): Promise<
   }
 }
 
-async function attempt(delivery: Delivery, context: ApiContext): Promise<Answer> {
+async function attempt(delivery: Delivery, context: ApiContext): Promise<LeaderAnswer> {
   const state = context.service.cluster.leadership();
-  if (state.leading) return delivery.storeHere();
-  if (state.leader === null) throw new LoggerError('no-leader');
+  if (state.leading && delivery.storeHere) return delivery.storeHere();
+  const leader = leaderOf(context.service);
+  if (leader === null) throw new LoggerError('no-leader');
   if (delivery.request.headers[FORWARDED] !== undefined) throw new LoggerError('not-leader');
-  const answer = await forward(state.leader, delivery, context);
-  const code = answer.headers['dlog-error'];
+  const answer = await forward(leader, delivery, context);
+  const code = codeOf(answer);
   if (code === 'outcome-unknown') throw new LoggerError(code);
   if (LEADER_CHANGES.includes(code))
-    throw new LoggerError('no-leader', `${state.leader.id} is no longer the leader`);
+    throw new LoggerError('no-leader', `${leader.id} is no longer the leader`);
   return answer;
+}
+
+/** The error code of a response, if it has one. */
+function codeOf({ status, headers, body }: Answer): unknown {
+  if (status === 307) return 'not-leader';
+  // Errors for shippers have the header field, because their body may be in another format.
+  if (headers['dlog-error'] !== undefined || headers['content-type'] !== PROBLEM)
+    return headers['dlog-error'];
+  try {
+    return JSON.parse(String(body)).code;
+  } catch {
+    // The response to a HEAD request has no body.
+    return undefined;
+  }
 }
 
 async function forward(
   leader: LeaderAddress,
   { request, left }: Delivery,
   context: ApiContext,
-): Promise<Answer> {
+): Promise<LeaderAnswer> {
   const { service, forwarder, bounds } = context;
   const ended = new AbortController();
-  const startedMs = performance.now();
+  let sinceMs = performance.now();
   // A frozen leader never answers. One that has handed over still does, within a check.
   let wasReplaced = false;
   const timer = setInterval(() => {
-    if (wasReplaced || performance.now() - startedMs > bounds.requestTimeoutMs) ended.abort();
-    wasReplaced = isReplaced(leader, service);
+    const current = leaderOf(service);
+    if (!request.isAppend && current?.id === leader.id) sinceMs = performance.now();
+    if (wasReplaced || performance.now() - sinceMs > bounds.requestTimeoutMs) ended.abort();
+    wasReplaced = current !== null && current.id !== leader.id;
   }, bounds.leaderCheckMs);
   try {
     return await forwarder.send(leader, request, AbortSignal.any([left, ended.signal]));
@@ -82,7 +99,7 @@ async function forward(
   }
 }
 
-function isReplaced({ id }: LeaderAddress, service: LoggerService): boolean {
+function leaderOf(service: LoggerService): LeaderAddress | null {
   const state = service.cluster.leadership();
-  return state.leading || (state.leader !== null && state.leader.id !== id);
+  return state.leading ? service.cluster.status().leader : state.leader;
 }

@@ -1,13 +1,19 @@
-// `forward=true`: a follower gets the answer from the leader itself, for a client that cannot follow a redirect, such as a page in a browser.
+// Forwards a request to the leader instead of redirecting it. Most HTTP clients drop their token when they follow a redirect to another host,
+// and the leader would respond with a final 401. The leader checks the token again, and audits the request.
+import type { IncomingMessage } from 'node:http';
 import type { FastifyReply, FastifyRequest } from 'fastify';
+import { FOLLOWS_REDIRECTS } from '../../contract/index.ts';
 import { LoggerError } from '../../errors.ts';
-import type { ApiContext } from '../context.ts';
+import { placeInLine } from '../connections/line.ts';
+import { type ApiContext, isAppend } from '../context.ts';
 import { parameter } from '../openapi.ts';
-import { choiceOf } from '../request/parameters.ts';
-import { FORWARDED } from './forwarder.ts';
+import { isAdmitted } from '../request/access.ts';
+import { hasBody, receiveBody, refuseDeclaredSize } from '../request/body.ts';
+import { READS } from '../request/head.ts';
+import { deliver } from './deliver.ts';
+import { clientAddressOf, FORWARDED, type LeaderAnswer } from './forwarder.ts';
 
-const TIMEOUT_MS = 10_000;
-
+/** For a client that has no token and cannot follow a redirect, such as a page in a browser. */
 export const FORWARD_PARAMETER = parameter(
   'query',
   'forward',
@@ -15,21 +21,73 @@ export const FORWARD_PARAMETER = parameter(
   { type: 'boolean', default: false },
 );
 
-/** Returns whether it has answered. The leader checks the token again, and shows what that token may see. */
-export async function forwardIfAsked(
+/** Decides for a request that only the leader can answer. */
+export function wantsForwarding(request: FastifyRequest): boolean {
+  const { headers, query, raw, routeOptions } = request;
+  if (FORWARDED in headers) return false;
+  const mayAsk = routeOptions.config.operation?.parameters?.includes(FORWARD_PARAMETER);
+  if (mayAsk && (query as { readonly forward?: string }).forward === 'true') return true;
+  return isAdmitted(request) && headers[FOLLOWS_REDIRECTS] !== 'true' && !isFormerClient(raw);
+}
+
+/** The client of 0.12.0 does not send `FOLLOWS_REDIRECTS`. Unlike most clients, it has no user agent and writes `host` in lower case. */
+const isFormerClient = ({ headers, rawHeaders }: IncomingMessage): boolean =>
+  headers['user-agent'] === undefined && rawHeaders[0] === 'host';
+
+/** Sends the leader's response to the client. Rejects only before a response has begun. */
+export async function forwardToLeader(
   request: FastifyRequest,
   reply: FastifyReply,
-  { service, forwarder }: ApiContext,
-): Promise<boolean> {
-  const { forward = 'false' } = request.query as { readonly forward?: string };
-  const state = service.cluster.leadership();
-  if (choiceOf('forward', String(forward), ['true', 'false']) === 'false' || state.leading) return false;
-  if (state.leader === null || FORWARDED in request.headers) throw new LoggerError('no-leader');
-  const { status, headers, body } = await forwarder.get(
-    state.leader,
-    request,
-    AbortSignal.timeout(TIMEOUT_MS),
-  );
-  void reply.code(status).headers(headers).send(body);
-  return true;
+  context: ApiContext,
+): Promise<void> {
+  const { raw, method, url, headers, sample, routeOptions } = request;
+  // The handler has consumed the body, so the client must send it again.
+  if (hasBody(raw) && (raw.readableDidRead || raw.readableEnded))
+    throw new LoggerError('no-leader', 'the leader changed during the request: retry it');
+  const limit = {
+    bytes: routeOptions.config.bodyBytes ?? context.limits.bodyBytes,
+    code: 'body-too-large',
+  } as const;
+  refuseDeclaredSize(raw, limit);
+  const leaving = new AbortController();
+  if (reply.raw.closed) leaving.abort();
+  reply.raw.once('close', () => leaving.abort());
+  // A read may never end, and must not delay a shutdown.
+  const left = READS.includes(method)
+    ? AbortSignal.any([leaving.signal, context.forwarder.stopping])
+    : leaving.signal;
+  // The body is received here first, so a client that stalls holds nothing on the leader.
+  const ticket = hasBody(raw) ? context.service.admission.begin() : null;
+  const place = placeInLine(raw.socket);
+  try {
+    const body = ticket ? await receiveBody(raw, reply.raw, limit, ticket) : Buffer.alloc(0);
+    sample.bytes = body.length;
+    if (place.before !== null) await place.before;
+    sample.code = 'forwarded';
+    const forwarded = {
+      method,
+      url,
+      headers,
+      body,
+      address: clientAddressOf(raw),
+      isAppend: isAppend(method, routeOptions.url),
+    };
+    const isIdempotent = forwarded.isAppend && 'producer-id' in headers;
+    respond(reply, await deliver({ request: forwarded, isIdempotent, left }, context));
+  } finally {
+    place.leave();
+    ticket?.leave();
+  }
+}
+
+function respond(reply: FastifyReply, { status, headers, body, stream }: LeaderAnswer): void {
+  if (stream === undefined) {
+    void reply.code(status).headers(headers).send(body);
+    return;
+  }
+  reply.hijack();
+  // An event stream may have nothing to send yet.
+  reply.raw.writeHead(status, headers).flushHeaders();
+  // A broken connection shows the client that the response is incomplete.
+  stream.once('error', () => reply.raw.destroy()).pipe(reply.raw);
 }

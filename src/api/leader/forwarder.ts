@@ -1,11 +1,13 @@
-// Passes a request from a follower to the leader, for clients that do not follow redirects. The body is sent only after the leader's
-// `100 Continue`. Until then a failure is known to have stored nothing, even on a connection that was closed while it was idle.
+// Passes a request from a follower to the leader. A body is sent only after the leader's `100 Continue`. Until then a failure is known to
+// have stored nothing, even on a connection that was closed while it was idle. A request without a body has no such step, and may be a slow
+// read, so it gets a new connection.
 import { once } from 'node:events';
 import type { Agent, ClientRequest, IncomingHttpHeaders, IncomingMessage } from 'node:http';
 import type { LeaderAddress } from '../../contract/index.ts';
 import { isCertificateError, LoggerError, messageOf } from '../../errors.ts';
 import type { Answer } from '../problems.ts';
 import { identityOf } from '../request/access.ts';
+import { READS } from '../request/head.ts';
 import { locationAt } from './redirect.ts';
 
 /** Marks a request that a follower has passed on. It is never passed on again, so it cannot go round in circles. */
@@ -19,6 +21,9 @@ export const clientAddressOf = ({ headers, socket }: IncomingMessage): string =>
   String(headers[FORWARDED] ?? socket.remoteAddress);
 
 const REQUEST_FIELDS = [
+  'accept',
+  'prefer',
+  'last-event-id',
   'content-type',
   'producer-id',
   'producer-epoch',
@@ -32,18 +37,27 @@ const REQUEST_FIELDS = [
   'x-scope-orgid',
   'user-agent',
 ];
-const ANSWER_FIELDS = ['content-type', 'cache-control', 'retry-after', 'www-authenticate', 'dlog-error'];
+/** These describe the leader's connection, not its response. */
+const HOP_FIELDS = ['connection', 'keep-alive', 'transfer-encoding', 'content-length', 'date'];
 const ANSWER_MAX_BYTES = 64 * 1024;
 /** Further requests wait for a connection. The leader closes an idle one later than `timeout`. */
 const AGENT = { keepAlive: true, maxSockets: 1024, maxFreeSockets: 32, timeout: 30_000 };
 
 export interface Forwarded {
+  readonly method: string;
   readonly url: string;
   readonly headers: IncomingHttpHeaders;
   /** Without content coding. */
   readonly body: Buffer;
   /** From `clientAddressOf`. */
   readonly address: string;
+  /** An append gets a short response soon. Other requests may wait for records or a backup, and get a response of any length. */
+  readonly isAppend: boolean;
+}
+
+export interface LeaderAnswer extends Answer {
+  /** Replaces the body if a request other than an append has succeeded. */
+  readonly stream?: IncomingMessage;
 }
 
 /** The certificates, in PEM, by one of which the leader's must be signed, or which it must be. Null: those of the system. */
@@ -51,66 +65,66 @@ export type LeaderTrust = () => string | null;
 
 export class Forwarder {
   readonly #trust: LeaderTrust;
+  readonly #stopping = new AbortController();
   #agent: { readonly key: string; readonly agent: Agent } | null = null;
 
   constructor(trust: LeaderTrust) {
     this.#trust = trust;
   }
 
-  /** The leader's answer. Rejects with no-leader if the leader did not get the body, and with outcome-unknown if it may have. */
+  /** Aborts when the API begins to close. */
+  get stopping(): AbortSignal {
+    return this.#stopping.signal;
+  }
+
+  /** The leader's answer. Rejects with outcome-unknown if the leader may have made a change, and otherwise with no-leader. */
   async send(
     leader: LeaderAddress,
-    { url, headers, body, address }: Forwarded,
+    { method, url, headers, body, address, isAppend }: Forwarded,
     signal: AbortSignal,
-  ): Promise<Answer> {
+  ): Promise<LeaderAnswer> {
     let request: ClientRequest | undefined;
     let isSent = false;
     try {
-      const outgoing = this.#open(locationAt(leader, url), signal, {
-        ...credentialsIn(headers),
-        ...fieldsOf(headers, REQUEST_FIELDS),
-        [FORWARDED]: address,
-        'content-length': String(body.length),
-        expect: '100-continue',
+      const target = locationAt(leader, url);
+      const hasBody = body.length > 0;
+      const outgoing = clientFor(target).request(target, {
+        ...(hasBody ? { agent: this.#agentFor(target) } : { agent: false, ...this.#tls(target) }),
+        method,
+        signal,
+        headers: {
+          ...credentialsIn(headers),
+          ...fieldsOf(headers, REQUEST_FIELDS),
+          [FORWARDED]: address,
+          ...(hasBody && { 'content-length': String(body.length), expect: '100-continue' }),
+        },
       });
       request = outgoing;
       // Later errors also end the response, where they are reported.
       outgoing.on('error', () => {});
-      outgoing.once('continue', () => {
+      const send = (): void => {
         isSent = true;
         outgoing.end(body);
-      });
+      };
+      if (hasBody) outgoing.once('continue', send);
+      else
+        outgoing.once('socket', (socket) =>
+          socket.once(isSecure(target) ? 'secureConnect' : 'connect', send),
+        );
       const [response] = (await once(outgoing, 'response')) as [IncomingMessage];
-      const answer = await answerOf(response);
+      const head = headOf(response);
+      if (!isAppend && head.status < 300) return { ...head, body: Buffer.alloc(0), stream: response };
+      const answer = { ...head, body: await bodyOf(response) };
       if (!isSent) outgoing.destroy();
       return answer;
     } catch (cause) {
       request?.destroy();
-      throw failureOf(cause, leader, isSent);
+      throw failureOf(cause, leader, isSent && !READS.includes(method));
     }
   }
 
-  /** The leader's answer to a GET, as a stream. It has a connection of its own, so a slow reader takes none from appends. Rejects with no-leader. */
-  async get(
-    leader: LeaderAddress,
-    { url, headers }: Pick<Forwarded, 'url' | 'headers'>,
-    signal: AbortSignal,
-  ) {
-    try {
-      const target = locationAt(leader, url);
-      const fields = { ...credentialsIn(headers), [FORWARDED]: '1' };
-      const request = clientFor(target).get(target, {
-        ...this.#tls(target),
-        agent: false,
-        headers: fields,
-        signal,
-      });
-      request.on('error', () => {});
-      const [body] = (await once(request, 'response')) as [IncomingMessage];
-      return { status: body.statusCode as number, headers: fieldsOf(body.headers, ANSWER_FIELDS), body };
-    } catch (cause) {
-      throw failureOf(cause, leader, false);
-    }
+  stop(): void {
+    this.#stopping.abort();
   }
 
   close(): void {
@@ -122,13 +136,13 @@ export class Forwarder {
     return ca === null ? {} : { ca, allowPartialTrustChain: true };
   }
 
-  #open(url: string, signal: AbortSignal, headers: Record<string, string>): ClientRequest {
+  #agentFor(url: string): Agent {
     const client = clientFor(url);
     const tls = this.#tls(url);
     const key = `${isSecure(url)} ${tls.ca}`;
     // The connections of the former agent finish their requests, and close when they are idle.
     if (this.#agent?.key !== key) this.#agent = { key, agent: new client.Agent({ ...AGENT, ...tls }) };
-    return client.request(url, { method: 'POST', agent: this.#agent.agent, headers, signal });
+    return this.#agent.agent;
   }
 }
 
@@ -145,7 +159,12 @@ const fieldsOf = (headers: IncomingHttpHeaders, names: readonly string[]): Recor
 const credentialsIn = (headers: IncomingHttpHeaders): Record<string, string> =>
   fieldsOf(headers, ['authorization', ...(identityOf(headers)?.proxy?.headers ?? [])]);
 
-async function answerOf(response: IncomingMessage): Promise<Answer> {
+function headOf({ statusCode, headers }: IncomingMessage): Omit<Answer, 'body'> {
+  const names = Object.keys(headers).filter((name) => !HOP_FIELDS.includes(name));
+  return { status: statusCode as number, headers: fieldsOf(headers, names) };
+}
+
+async function bodyOf(response: IncomingMessage): Promise<Buffer> {
   const chunks: Buffer[] = [];
   let size = 0;
   for await (const chunk of response) {
@@ -153,12 +172,11 @@ async function answerOf(response: IncomingMessage): Promise<Answer> {
     if (size > ANSWER_MAX_BYTES) throw new Error(`its response has more than ${ANSWER_MAX_BYTES} bytes`);
     chunks.push(chunk);
   }
-  const headers = fieldsOf(response.headers, ANSWER_FIELDS);
-  return { status: response.statusCode as number, headers, body: Buffer.concat(chunks) };
+  return Buffer.concat(chunks);
 }
 
-function failureOf(cause: unknown, { id }: LeaderAddress, isSent: boolean): LoggerError {
-  if (isSent)
+function failureOf(cause: unknown, { id }: LeaderAddress, mayBeDone: boolean): LoggerError {
+  if (mayBeDone)
     return new LoggerError('outcome-unknown', `${id} did not respond: ${messageOf(cause)}`, { cause });
   const hint = isCertificateError((cause as NodeJS.ErrnoException).code ?? '')
     ? '; see DLOG_API_TLS_CA_FILE'

@@ -1,15 +1,19 @@
 // The audit lines of the HTTP API. What a request is follows from its route's operation, so a new route is covered without any change here.
 // Successful appends have no line: there are too many.
+import { isIP } from 'node:net';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { QUERY_PARAMETERS } from '../../contract/rbac.ts';
 import type { Audit, AuditKind } from '../../security/index.ts';
 import type { LoggerService } from '../../service/index.ts';
+import { FORWARDED } from '../leader/forwarder.ts';
 import type { Operation } from '../openapi.ts';
 import { identityOf, isAdmitted, targetOf } from './access.ts';
 import { READS } from './head.ts';
 
 /** A request that lasts longer, such as a live tail, gets a line with the outcome `open` besides that at its end. */
 const OPEN_AFTER_MS = 5000;
+/** The zone of an IPv6 address can have any length. */
+const ADDRESS_CHARS_MAX = 64;
 /** A topic's settings include its retention. */
 const DELETING = /^(deleteTopic|deleteRecords|erase|alterTopic|rebuildRegister|giveUp)/;
 const SEARCHING = /^(search|loki)/;
@@ -65,17 +69,29 @@ export function auditRequests(app: FastifyInstance, audit: Audit, service: Logge
     const usual = kindOf(operation, request.method);
     if (!audit.isOn && usual !== 'deletion') return done();
     const address = request.raw.socket.remoteAddress ?? '';
+    const claimed = String(request.headers[FORWARDED] ?? '');
+    const forwardedFor = claimed.length <= ADDRESS_CHARS_MAX && isIP(claimed) ? claimed : undefined;
     const noted: Notes = {};
     const record = (outcome: string): void => {
       // A client may leave while its token is reviewed. That must not look like a change that may have been made.
       const isUndecided = identityOf(request.raw.headers) !== null && !isAdmitted(request);
       if (isUndecided && outcome === 'open') return void timer?.refresh();
       const kind = isUndecided || REFUSALS.includes(outcome) ? 'refusal' : usual;
-      if (kind === null || outcome === 'redirected') return;
+      // The leader audits what it has answered.
+      if (kind === null || outcome === 'redirected' || request.sample.code === 'forwarded') return;
       const { names, patterns, isImplied } = targetOf(request, service);
       const topics = noted.topics?.map(({ name }) => name) ?? (isImplied ? [] : [...names, ...patterns]);
       const [identity, action] = [identityOf(request.raw.headers), operation.operationId];
-      audit.record({ kind, identity, address, action, topics, ...detailOf(request, noted), outcome });
+      audit.record({
+        kind,
+        identity,
+        address,
+        forwardedFor,
+        action,
+        topics,
+        ...detailOf(request, noted),
+        outcome,
+      });
     };
     if (usual !== null) notes.set(request, noted);
     const timer = usual === null ? undefined : setTimeout(record, OPEN_AFTER_MS, 'open');

@@ -22,12 +22,19 @@ const BODY_LIMIT = { bytes: 4 * 1024 * 1024, code: 'body-too-large' } as const;
 
 export function lineErasureRoutes(app: FastifyInstance, context: ApiContext): void {
   const { eraser } = context;
-  app.post('/api/v1/erasure/lines', { config: { operation: ERASE_LINES } }, async (request, reply) => {
-    await eraser.beginLines(await erasureOf(request, reply, context));
-    return await eraser.state();
-  });
-  app.post('/api/v1/erasure/lines/plan', { config: { operation: PLAN_LINES } }, async (request, reply) =>
-    eraser.planLines(await erasureOf(request, reply, context)),
+  const bodyBytes = BODY_LIMIT.bytes;
+  app.post(
+    '/api/v1/erasure/lines',
+    { config: { operation: ERASE_LINES, bodyBytes } },
+    async (request, reply) => {
+      await eraser.beginLines(await erasureOf(request, reply, context));
+      return await eraser.state();
+    },
+  );
+  app.post(
+    '/api/v1/erasure/lines/plan',
+    { config: { operation: PLAN_LINES, bodyBytes } },
+    async (request, reply) => eraser.planLines(await erasureOf(request, reply, context)),
   );
 }
 

@@ -6,12 +6,12 @@ import { GROUP_OFFSET, GROUPS, type GroupInfo, JSON_TYPE } from '../../contract/
 import { LoggerError } from '../../errors.ts';
 import { loopShare } from '../../lib/loop-share.ts';
 import type { ApiContext } from '../context.ts';
-import { FORWARD_PARAMETER, forwardIfAsked } from '../leader/forward.ts';
+import { FORWARD_PARAMETER } from '../leader/forward.ts';
 import { refuseUnlessLeading } from '../leader/redirect.ts';
 import { json, type Operation, parameter } from '../openapi.ts';
 import { permissionsOf, requireGroup, requireGroupDeletion, undecidedOf } from '../request/access.ts';
 import { refuseBody } from '../request/body.ts';
-import { fieldOf, readQuery, wholeNumber } from '../request/parameters.ts';
+import { choiceOf, fieldOf, readQuery, wholeNumber } from '../request/parameters.ts';
 import { eachTopic, inPath, named } from '../request/rule.ts';
 import { indexIn, TOPIC_NAME_PARAMETER } from '../request/topics.ts';
 import { commandOf } from './operate.ts';
@@ -35,9 +35,9 @@ export function groupRoutes(app: FastifyInstance, context: ApiContext): void {
   const { service } = context;
   const topicsOf = (group: string) => service.groups.topicsOf(group);
   app.get('/api/v1/groups', { config: { operation: GET_GROUPS } }, async (request, reply) => {
-    if (await forwardIfAsked(request, reply, context)) return reply;
+    const { limit, forward = 'false' } = readQuery(request.query, ['limit', 'forward']);
+    choiceOf('forward', forward, ['true', 'false']);
     refuseUnlessLeading(service);
-    const { limit } = readQuery(request.query, ['limit', 'forward']);
     const permissions = permissionsOf(request);
     const undecided = undecidedOf(request);
     const isShown = ({ id, topics }: GroupInfo): boolean =>

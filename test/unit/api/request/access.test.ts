@@ -150,7 +150,7 @@ test('a follower redirects only permitted requests, and HEAD needs the same role
   assert.equal((await send(`${api.url}/api/v1/log`, { method: 'HEAD' })).status, 401);
   logger.follow({ id: 'logger-1', api: 'https://elsewhere:8080' });
   assertProblem(await post(api, 'a', { 'content-type': 'text/plain' }), 'unauthorized');
-  const sent = await post(api, 'a', { 'content-type': 'text/plain', ...bearer(tokenOf('produce')) });
+  const sent = await post(api, 'a', { 'dlog-follows-redirects': 'true', ...bearer(tokenOf('produce')) });
   assert.equal(sent.status, 307);
   assert.equal(sent.headers.location, 'https://elsewhere:8080/api/v1/log');
 });
