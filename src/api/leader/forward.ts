@@ -1,6 +1,6 @@
 // Forwards a request to the leader instead of redirecting it. Most HTTP clients drop their token when they follow a redirect to another host,
 // and the leader would respond with a final 401. The leader checks the token again, and audits the request.
-import type { IncomingMessage } from 'node:http';
+import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import { FOLLOWS_REDIRECTS } from '../../contract/index.ts';
 import { LoggerError } from '../../errors.ts';
@@ -71,6 +71,7 @@ export async function forwardToLeader(
       body,
       address: clientAddressOf(raw),
       isAppend: isAppend(method, routeOptions.url),
+      halfClosed: READS.includes(method) ? halfCloseOf(reply.raw) : undefined,
     };
     const isIdempotent = forwarded.isAppend && 'producer-id' in headers;
     respond(reply, await deliver({ request: forwarded, isIdempotent, left }, context));
@@ -78,6 +79,16 @@ export async function forwardToLeader(
     place.leave();
     ticket?.leave();
   }
+}
+
+/** A client that closes its connection in an orderly way looks like one that has only finished sending. */
+function halfCloseOf(response: ServerResponse): Promise<void> {
+  const { socket } = response.req;
+  if (socket.readableEnded) return Promise.resolve();
+  return new Promise((resolve) => {
+    socket.once('end', resolve);
+    response.once('close', () => socket.off('end', resolve));
+  });
 }
 
 function respond(reply: FastifyReply, { status, headers, body, stream }: LeaderAnswer): void {

@@ -53,6 +53,8 @@ export interface Forwarded {
   readonly address: string;
   /** An append gets a short response soon. Other requests may wait for records or a backup, and get a response of any length. */
   readonly isAppend: boolean;
+  /** For a read: resolves when the client has closed its side of the connection. */
+  readonly halfClosed?: Promise<void> | undefined;
 }
 
 export interface LeaderAnswer extends Answer {
@@ -80,7 +82,7 @@ export class Forwarder {
   /** The leader's answer. Rejects with outcome-unknown if the leader may have made a change, and otherwise with no-leader. */
   async send(
     leader: LeaderAddress,
-    { method, url, headers, body, address, isAppend }: Forwarded,
+    { method, url, headers, body, address, isAppend, halfClosed }: Forwarded,
     signal: AbortSignal,
   ): Promise<LeaderAnswer> {
     let request: ClientRequest | undefined;
@@ -104,7 +106,8 @@ export class Forwarder {
       outgoing.on('error', () => {});
       const send = (): void => {
         isSent = true;
-        outgoing.end(body);
+        // The leader stops waiting for new records when it sees the same from this logger.
+        outgoing.end(body, () => void halfClosed?.then(() => outgoing.socket?.end()));
       };
       if (hasBody) outgoing.once('continue', send);
       else

@@ -1,4 +1,5 @@
 // Requests with a token that reach a follower. test/integration/security/forwarding.test.ts has those for real loggers.
+
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { createServer, type RequestListener } from 'node:http';
@@ -10,6 +11,7 @@ import { Http } from '../../../../src/client/http.ts';
 import { accessOf } from '../../../../src/client/settings.ts';
 import { Audit, ROLES, Tokens } from '../../../../src/security/index.ts';
 import { assertProblem, LIMITS, open, post, RawClient, send, startApi, until } from '../../../support/api.ts';
+import { Authority } from '../../../support/authority.ts';
 
 const TOKEN = 'token'.padEnd(32, 'x');
 const tokens = new Tokens(ROLES.map((role) => ({ role, token: TOKEN })));
@@ -24,7 +26,8 @@ async function audited(t: TestContext, options = {}) {
 }
 
 async function pair(t: TestContext, bounds = {}) {
-  const leader = await audited(t);
+  // Neither a heartbeat nor a timeout may be what ends a read.
+  const leader = await audited(t, { bounds: { heartbeatMs: 600_000, maxWaitMs: 600_000 } });
   const follower = await audited(t, { bounds: { leaderCheckMs: 20, ...bounds } });
   follower.logger.follow({ id: 'leader', api: leader.url });
   return { leader, follower };
@@ -111,17 +114,21 @@ test('an event stream is resumed, stays live, and ends when the follower stops',
   await until('the stream has ended on both sides', () => stream.destroyed && leader.readers() === 0);
 });
 
-test('a long poll outlasts the timeout for appends, and ends when its client leaves', async (t) => {
-  const { leader, follower } = await pair(t, { requestTimeoutMs: 200, headersTimeoutMs: 200 });
+test('a long poll outlasts the timeout for appends, and is answered when its client stops sending', async (t) => {
+  const { leader, follower } = await pair(t, {
+    requestTimeoutMs: 200,
+    headersTimeoutMs: 200,
+    maxWaitMs: 600_000,
+  });
   const client = new RawClient(follower.port);
   client.write(
-    `GET /api/v1/log?consistency=linearizable&wait=60s HTTP/1.1\r\nHost: a\r\nAuthorization: Bearer ${TOKEN}\r\n\r\n`,
+    `GET /api/v1/log?consistency=linearizable&wait=600s HTTP/1.1\r\nHost: a\r\nAuthorization: Bearer ${TOKEN}\r\n\r\n`,
   );
   await until('the leader waits', () => leader.readers() === 1);
   await delay(500);
   assert.deepEqual(leader.requests, []);
-  client.socket.resetAndDestroy();
-  await until('the leader has stopped waiting', () => leader.readers() === 0);
+  client.socket.end();
+  assert.match(await client.closed(), /^HTTP\/1.1 200 /);
 });
 
 test('a write that the leader may have made is retried only if it has producer headers', async (t) => {
@@ -216,4 +223,18 @@ test('pipelined appends keep their order, and each route keeps its size limit', 
   assertProblem(await post(follower, body, headers), 'body-too-large');
   const plan = ({ url }) => send(`${url}/api/v1/erasure/lines/plan`, { headers, body });
   assert.equal((await plan(follower)).text, (await plan(leader)).text);
+});
+
+test('a request without a body goes only to a leader whose certificate the follower trusts', async (t) => {
+  const authority = await Authority.make('loggers');
+  const certificate = await authority.certificate('logger', { names: ['127.0.0.1'] });
+  const leader = await startApi(t, { access, tls: () => certificate });
+  const create = async (options) => {
+    const follower = await startApi(t, { access, ...options });
+    follower.logger.follow({ id: 'leader', api: leader.url });
+    return send(`${follower.url}/api/v1/topics/orders`, { method: 'PUT', headers });
+  };
+  const refusal = await create({ bounds: { leaderWaitMs: 0 } });
+  assert.match(assertProblem(refusal, 'no-leader').detail, /DLOG_API_TLS_CA_FILE/);
+  assert.equal((await create({ leaderTrust: () => authority.ca })).status, 201);
 });
