@@ -26,11 +26,13 @@ const LEADER_CHANGES: readonly unknown[] = ['no-leader', 'not-leader', 'shutting
 
 /** Resolves with the answer of the leader. One of another logger may be an error. */
 export async function deliver(delivery: Delivery, context: ApiContext): Promise<LeaderAnswer> {
-  const deadlineMs = performance.now() + context.bounds.leaderWaitMs;
+  const { service, bounds } = context;
+  let deadlineMs = performance.now() + bounds.leaderWaitMs;
   // The follower that has passed a request on does the waiting.
   const mayRepeat = delivery.request.headers[FORWARDED] === undefined;
   let unknown: LoggerError | null = null;
   for (let pauseMs = PAUSE_FIRST_MS; ; pauseMs = Math.min(2 * pauseMs, PAUSE_MAX_MS)) {
+    const leaderId = leaderOf(service)?.id;
     try {
       const answer = await attempt(delivery, context);
       if (answer.status >= 429 && unknown !== null) throw unknown;
@@ -41,6 +43,9 @@ export async function deliver(delivery: Delivery, context: ApiContext): Promise<
       const isSafe = LEADER_CHANGES.includes(error.code) || (error === unknown && delivery.isIdempotent);
       // A later refusal does not undo an attempt that may have been stored.
       if (!isSafe) throw error.kind.retryAfterMs === null ? error : (unknown ?? error);
+      // A long poll may be older than the deadline when its leader hands over.
+      if (!delivery.request.isAppend && leaderId !== undefined && leaderOf(service)?.id !== leaderId)
+        deadlineMs = performance.now() + bounds.leaderWaitMs;
       if (!mayRepeat || performance.now() > deadlineMs) throw unknown ?? error;
       await delay(pauseMs);
       if (delivery.left.aborted) throw unknown ?? error;
@@ -86,14 +91,18 @@ async function forward(
   let sinceMs = performance.now();
   // A frozen leader never answers. One that has handed over still does, within a check.
   let wasReplaced = false;
+  let mayTakeLong = false;
+  const onSent = (): void => {
+    mayTakeLong = !request.isAppend;
+  };
   const timer = setInterval(() => {
     const current = leaderOf(service);
-    if (!request.isAppend && current?.id === leader.id) sinceMs = performance.now();
+    if (mayTakeLong && current?.id === leader.id) sinceMs = performance.now();
     if (wasReplaced || performance.now() - sinceMs > bounds.requestTimeoutMs) ended.abort();
     wasReplaced = current !== null && current.id !== leader.id;
   }, bounds.leaderCheckMs);
   try {
-    return await forwarder.send(leader, request, AbortSignal.any([left, ended.signal]));
+    return await forwarder.send(leader, request, AbortSignal.any([left, ended.signal]), onSent);
   } finally {
     clearInterval(timer);
   }

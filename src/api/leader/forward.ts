@@ -21,12 +21,16 @@ export const FORWARD_PARAMETER = parameter(
   { type: 'boolean', default: false },
 );
 
+function asksForForwarding({ query, routeOptions }: FastifyRequest): boolean {
+  const mayAsk = routeOptions.config.operation?.parameters?.includes(FORWARD_PARAMETER) === true;
+  return mayAsk && (query as { readonly forward?: string }).forward === 'true';
+}
+
 /** Decides for a request that only the leader can answer. */
 export function wantsForwarding(request: FastifyRequest): boolean {
-  const { headers, query, raw, routeOptions } = request;
+  const { headers, raw } = request;
   if (FORWARDED in headers) return false;
-  const mayAsk = routeOptions.config.operation?.parameters?.includes(FORWARD_PARAMETER);
-  if (mayAsk && (query as { readonly forward?: string }).forward === 'true') return true;
+  if (asksForForwarding(request)) return true;
   return isAdmitted(request) && headers[FOLLOWS_REDIRECTS] !== 'true' && !isFormerClient(raw);
 }
 
@@ -52,10 +56,12 @@ export async function forwardToLeader(
   const leaving = new AbortController();
   if (reply.raw.closed) leaving.abort();
   reply.raw.once('close', () => leaving.abort());
-  // A read may never end, and must not delay a shutdown.
-  const left = READS.includes(method)
-    ? AbortSignal.any([leaving.signal, context.forwarder.stopping])
-    : leaving.signal;
+  // A read may never end, and must not delay a shutdown. The routes with `forward=true` never wait, and a page waits for them.
+  const left = AbortSignal.any([
+    leaving.signal,
+    ...(READS.includes(method) ? [context.forwarder.stopping] : []),
+    ...(asksForForwarding(request) ? [AbortSignal.timeout(2 * context.bounds.leaderWaitMs)] : []),
+  ]);
   // The body is received here first, so a client that stalls holds nothing on the leader.
   const ticket = hasBody(raw) ? context.service.admission.begin() : null;
   const place = placeInLine(raw.socket);

@@ -84,6 +84,7 @@ export class Forwarder {
     leader: LeaderAddress,
     { method, url, headers, body, address, isAppend, halfClosed }: Forwarded,
     signal: AbortSignal,
+    onSent: () => void,
   ): Promise<LeaderAnswer> {
     let request: ClientRequest | undefined;
     let isSent = false;
@@ -106,6 +107,7 @@ export class Forwarder {
       outgoing.on('error', () => {});
       const send = (): void => {
         isSent = true;
+        onSent();
         // The leader stops waiting for new records when it sees the same from this logger.
         outgoing.end(body, () => void halfClosed?.then(() => outgoing.socket?.end()));
       };

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { createServer, type RequestListener } from 'node:http';
-import type { AddressInfo } from 'node:net';
+import { type AddressInfo, createServer as createTcpServer } from 'node:net';
 import { type TestContext, test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import { gzipSync } from 'node:zlib';
@@ -237,4 +237,27 @@ test('a request without a body goes only to a leader whose certificate the follo
   const refusal = await create({ bounds: { leaderWaitMs: 0 } });
   assert.match(assertProblem(refusal, 'no-leader').detail, /DLOG_API_TLS_CA_FILE/);
   assert.equal((await create({ leaderTrust: () => authority.ca })).status, 201);
+});
+
+test('a leader that never responds holds neither a page nor a body that it has not asked for', async (t) => {
+  const { follower } = await pair(t, { leaderWaitMs: 100, requestTimeoutMs: 300 });
+  const silent = createTcpServer((socket) => socket.on('error', () => {}).resume()).listen(0, '127.0.0.1');
+  await once(silent, 'listening');
+  t.after(() => void silent.close());
+  follower.logger.follow({ id: 'silent', api: `http://127.0.0.1:${(silent.address() as AddressInfo).port}` });
+  assertProblem(await send(`${follower.url}/api/v1/groups?forward=true`, { headers }), 'no-leader');
+  const change = { method: 'PUT', headers, body: '{}' };
+  assertProblem(await send(`${follower.url}/api/v1/topics/orders`, change), 'no-leader');
+});
+
+test('a long poll goes on at the next leader, however old it is', async (t) => {
+  const { leader, follower } = await pair(t, { leaderWaitMs: 50 });
+  const { promise: isAsked, resolve } = Promise.withResolvers();
+  follower.logger.follow(await scripted(t, resolve));
+  const poll = send(`${follower.url}/api/v1/log?consistency=linearizable&offset=0&wait=20000`, { headers });
+  await isAsked;
+  await delay(200);
+  await post(leader, 'a', headers);
+  follower.logger.follow({ id: 'leader', api: leader.url });
+  assert.match((await poll).text, /"value":"a"/);
 });
