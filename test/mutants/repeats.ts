@@ -49,7 +49,7 @@ const FAULTS: Faults = {
     'true',
     unit('api/ingest/destinations'),
   ],
-  'OTLP retries ignore the destination': [INGEST, '${name} ${admitted', '${admitted', unnamed],
+  'OTLP retries ignore the destination': [INGEST, '${name} ${client}', '${client}', unnamed],
   'OTLP retries ignore the address': [INGEST, '${address} ', '', unnamed],
   'OTLP retries ignore the token': [INGEST, ' ${callerOf(raw.headers)}', '', unnamed],
   'a retry forgets the receipts of other topics': [SENDERS, 'new Map(former)', 'new Map()', unnamed],

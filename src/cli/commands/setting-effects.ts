@@ -38,8 +38,8 @@ export async function effectsOfAlter(
   const keeping = keepingOf(changes);
   if (Object.keys(keeping).length === 0) return [];
   const change = changeOf(context, await lookUp(context, name), keeping);
-  const rules = [byAge, bySize, byWholeLog, byCompaction, byBudget, byPattern];
-  const effects = await Promise.all(rules.map((rule) => rule(change)));
+  const measures = [byAge, bySize, byWholeLog, byCompaction, byBudget, byPattern];
+  const effects = await Promise.all(measures.map((measure) => measure(change)));
   return effects.filter((effect) => effect !== null);
 }
 
