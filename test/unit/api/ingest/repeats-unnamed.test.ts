@@ -310,12 +310,18 @@ test('equal requests of an exporter are all stored if they come sooner than a re
   const clock = t.mock.method(performance, 'now', () => nowMs);
   const agent = { 'user-agent': 'OTel-OTLP-Exporter-JavaScript/0.208.0' };
   for (const [pauseMs, expected] of [
-    [0, 1],
-    [400, 2],
-    [400, 3],
-    [800, 3],
+    [0, 2],
+    [400, 4],
+    [400, 6],
+    [800, 6],
   ]) {
     nowMs += pauseMs;
+    await store(jsonRequest(LINE, LINE), agent, { url });
+    assert.equal(count(), expected);
+  }
+  // A stall of the leader or the network must not drop a record that was exported alone.
+  for (const expected of [7, 8, 9]) {
+    nowMs += 800;
     await store(jsonRequest(LINE), agent, { url });
     assert.equal(count(), expected);
   }
