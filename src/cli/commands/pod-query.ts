@@ -50,7 +50,8 @@ export function excluding(field: 'container' | 'pod', flag: string, expression: 
       `${flag} has ${JSON.stringify(expression)}: expected a regular expression for ${field} names`,
     );
   // stern's expression matches a part of a name, but a query's must match all of a container's name.
-  return `NOT ${field}:/${field === 'pod' ? expression : `.*(?:${expression}).*`}/`;
+  const closed = /(?<!\\)\\Q(?!.*\\E)/.test(expression) ? `${expression}\\E` : expression;
+  return `NOT ${field}:/${field === 'pod' ? expression : `.*(?:${closed}).*`}/`;
 }
 
 /** A name is that of a pod or of a workload. stern takes an expression, such as `.` or `^web-`. */
