@@ -32,7 +32,7 @@ export async function deliver(delivery: Delivery, context: ApiContext): Promise<
   const mayRepeat = delivery.request.headers[FORWARDED] === undefined;
   let unknown: LoggerError | null = null;
   for (let pauseMs = PAUSE_FIRST_MS; ; pauseMs = Math.min(2 * pauseMs, PAUSE_MAX_MS)) {
-    const leaderId = leaderOf(service)?.id;
+    const leaderId = delivery.request.isAppend ? undefined : leaderOf(service)?.id;
     try {
       const answer = await attempt(delivery, context);
       if (answer.status >= 429 && unknown !== null) throw unknown;
@@ -44,7 +44,7 @@ export async function deliver(delivery: Delivery, context: ApiContext): Promise<
       // A later refusal does not undo an attempt that may have been stored.
       if (!isSafe) throw error.kind.retryAfterMs === null ? error : (unknown ?? error);
       // A long poll may be older than the deadline when its leader hands over.
-      if (!delivery.request.isAppend && leaderId !== undefined && leaderOf(service)?.id !== leaderId)
+      if (leaderId !== undefined && leaderOf(service)?.id !== leaderId)
         deadlineMs = performance.now() + bounds.leaderWaitMs;
       if (!mayRepeat || performance.now() > deadlineMs) throw unknown ?? error;
       await delay(pauseMs);
