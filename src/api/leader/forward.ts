@@ -2,7 +2,7 @@
 // and the leader would respond with a final 401. The leader checks the token again, and audits the request.
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { FastifyReply, FastifyRequest } from 'fastify';
-import { FOLLOWS_REDIRECTS } from '../../contract/index.ts';
+import { BATCH_TYPE, FOLLOWS_REDIRECTS } from '../../contract/index.ts';
 import { LoggerError } from '../../errors.ts';
 import { placeInLine } from '../connections/line.ts';
 import { type ApiContext, isAppend } from '../context.ts';
@@ -34,9 +34,9 @@ export function wantsForwarding(request: FastifyRequest): boolean {
   return isAdmitted(request) && headers[FOLLOWS_REDIRECTS] !== 'true' && !isFormerClient(raw);
 }
 
-/** The client of 0.12.0 does not send `FOLLOWS_REDIRECTS`. Unlike most clients, it has no user agent and writes `host` in lower case. */
+/** The producer of 0.12.0 must find the leader to pipeline its appends, but does not send `FOLLOWS_REDIRECTS`. */
 const isFormerClient = ({ headers, rawHeaders }: IncomingMessage): boolean =>
-  headers['user-agent'] === undefined && rawHeaders[0] === 'host';
+  headers['content-type'] === BATCH_TYPE && headers['user-agent'] === undefined && rawHeaders[0] === 'host';
 
 /** Sends the leader's response to the client. Rejects only before a response has begun. */
 export async function forwardToLeader(

@@ -7,8 +7,10 @@ import { type AddressInfo, createServer as createTcpServer } from 'node:net';
 import { type TestContext, test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import { gzipSync } from 'node:zlib';
+import { request } from 'undici';
 import { Http } from '../../../../src/client/http.ts';
 import { accessOf } from '../../../../src/client/settings.ts';
+import { BATCH_TYPE } from '../../../../src/contract/index.ts';
 import { Audit, ROLES, Tokens } from '../../../../src/security/index.ts';
 import { assertProblem, LIMITS, open, post, RawClient, send, startApi, until } from '../../../support/api.ts';
 import { Authority } from '../../../support/authority.ts';
@@ -84,6 +86,18 @@ test('our client keeps the redirect, and so does a logger that needs no tokens',
   assert.equal((await post(unguarded, 'a', headers)).status, 307);
   assert.equal((await send(`${unguarded.url}/api/v1/groups?forward=true`, { headers })).status, 200);
   assert.equal((await send(`${unguarded.url}/api/v1/members?forward=true`, { headers })).status, 307);
+});
+
+test("undici's requests are forwarded, except the batches of the former client", async (t) => {
+  const { leader, follower } = await pair(t);
+  const statusOf = async (type: string) => {
+    const sent = { method: 'POST', headers: { ...headers, 'content-type': type }, body: 'a', reset: true };
+    const { statusCode, body } = await request(`${follower.url}/api/v1/log`, sent);
+    await body.dump();
+    return statusCode;
+  };
+  assert.deepEqual([await statusOf('text/plain'), await statusOf(BATCH_TYPE)], [200, 307]);
+  assert.deepEqual(await leader.logger.values(), ['a']);
 });
 
 test('only the leader audits a forwarded request, with the caller and its address', async (t) => {
