@@ -2,7 +2,7 @@
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import type { ProducerStamp } from '../../batch/index.ts';
 import type { AppendResult } from '../../contract/index.ts';
-import { LoggerError } from '../../errors.ts';
+import { CURABLE_STATUSES, LoggerError } from '../../errors.ts';
 import { freeWithRest } from '../../lib/buffers.ts';
 import type { Steps } from '../../lib/turns.ts';
 import type { AppendTicket, LoggerService, ServedTopic } from '../../service/index.ts';
@@ -194,8 +194,12 @@ export function answerShipper(
   const failure = shipperErrorOf(error, service);
   if (failure.code === 'internal') logFailure(log, error, method, url);
   const problem = problemAnswer(failure, method);
+  // Most shippers drop their records after a refusal, but repeat them after 503.
+  const wantsRetry =
+    request.headers['dlog-retry-refusals'] === 'true' && CURABLE_STATUSES.includes(problem.status);
   // A follower reads the code here, whatever form the body has.
-  const answer = shape({ ...problem, headers: { ...problem.headers, 'dlog-error': failure.code } }, failure);
+  const headers = { ...problem.headers, 'dlog-error': failure.code };
+  const answer = shape({ ...problem, status: wantsRetry ? 503 : problem.status, headers }, failure);
   request.sample.code = failure.code;
   sendEarly(reply, answer, { lingerMs: bounds.lingerMs, lingerBytes: otlpBodyBytes(limits) });
 }

@@ -4,7 +4,7 @@ import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { WATCHER_HEARTBEAT } from '../../contract/collectors.ts';
 import { JSON_TYPE, jsonOf, LINES_RESULT, type LinesResult, NDJSON } from '../../contract/index.ts';
 import { remoteTopicOf } from '../../contract/rbac.ts';
-import { CURABLE_STATUSES, type ErrorCode, LoggerError } from '../../errors.ts';
+import { type ErrorCode, LoggerError } from '../../errors.ts';
 import type { Steps } from '../../lib/turns.ts';
 import { otlpBodyBytes } from '../bounds.ts';
 import { type ApiContext, LOKI_OTLP_ROUTE, OTLP_ROUTE } from '../context.ts';
@@ -143,12 +143,6 @@ const inTopicHeader: Rule['topics'] = ({ headers }, defaultTopic) => {
   return topic.endsWith(BY_NAMESPACE) ? named(`${parent}.*`, parent) : named(topic);
 };
 
-/** OTLP's clients drop their records after most statuses, 507 included, but repeat them after 503. */
-function otlpStatusOf(status: number, code: ErrorCode, { headers }: FastifyRequest): number {
-  const wantsRetry = headers['dlog-retry-refusals'] === 'true' && CURABLE_STATUSES.includes(status);
-  return wantsRetry || code === 'disk-full' ? 503 : status;
-}
-
 /** OTLP's errors are a google.rpc.Status, in the encoding of the request. */
 async function refuseLogs(
   error: unknown,
@@ -160,7 +154,8 @@ async function refuseLogs(
   const type = essence(request.headers['content-type'] ?? '') === JSON_TYPE ? JSON_TYPE : PROTOBUF;
   const encoding = type === JSON_TYPE ? otlp.JSON_ENCODING : otlp.PROTOBUF_ENCODING;
   answerShipper(error, request, reply, context, ({ status, headers }, { code, message }) => ({
-    status: otlpStatusOf(status, code, request),
+    // OTLP clients drop their records after 507, but repeat them after 503.
+    status: code === 'disk-full' ? 503 : status,
     headers: { ...headers, 'content-type': type },
     body: encoding.encode('Status', { message: `${code}: ${message}` }),
   }));
@@ -179,6 +174,13 @@ export const INGEST_ERRORS: readonly ErrorCode[] = [
   'disk-full',
 ];
 
+const RETRY_PARAMETER = parameter(
+  'header',
+  'Dlog-Retry-Refusals',
+  'Respond with 503 instead of 401, 403, 404, 408 and 500',
+  { type: 'boolean' },
+);
+
 const LINES: Operation = {
   operationId: 'appendLines',
   summary: 'Append lines',
@@ -189,6 +191,7 @@ const LINES: Operation = {
   parameters: [
     parameter('query', 'partition', 'The partition; 0 by default', whole(0, PARTITION_MAX)),
     ...PRODUCER_PARAMETERS,
+    RETRY_PARAMETER,
     CODING_PARAMETER,
   ],
   requestBody: {
@@ -231,9 +234,7 @@ const OTLP: Operation = {
     parameter('header', 'Dlog-Sender', 'A unique name of the sender. A body that it repeats is stored once', {
       type: 'string',
     }),
-    parameter('header', 'Dlog-Retry-Refusals', 'Respond with 503 instead of 401, 403, 404, 408 and 500', {
-      type: 'boolean',
-    }),
+    RETRY_PARAMETER,
     CODING_PARAMETER,
     parameter(
       'query',

@@ -193,6 +193,18 @@ test('Dlog-Retry-Refusals turns refusals that may end into 503, also through a f
       await answer(jsonRequest({}), { ...missing, 'dlog-retry-refusals': 'false' }),
       '404 unknown-topic',
     );
+    const asLines = async (topic: string, token: string, retry: string) => {
+      const headers = { authorization: `Bearer ${token}`, 'dlog-retry-refusals': retry };
+      return (await send(`${api.url}/api/v1/topics/${topic}/lines`, { body: 'a', headers })).status;
+    };
+    for (const [topic, token, status] of [
+      ['missing', 'writer', 404],
+      ['test', 'other', 401],
+    ])
+      assert.deepEqual(
+        [await asLines(topic, token, 'true'), await asLines(topic, token, 'false')],
+        [503, status],
+      );
   }
 });
 
