@@ -35,3 +35,34 @@ pod to name them. Takes (list $ <the pod's settings>).
 {{- end -}}
 {{- end -}}
 {{- end -}}
+
+{{/*
+An operator can create a pull Secret from an object of extraObjects, such as an ExternalSecret. That object cannot be renamed, so while a
+pull Secret is missing, it is created once as a hook, which Helm deletes before it creates the original. Without `lookup`, as in Argo CD,
+the hook would replace the original at every sync. Takes (list $ <the pod's settings, after copyExtraObjects>).
+*/}}
+{{- define "distributed-logger.earlyExtraObjects" -}}
+{{- $root := first . -}}
+{{- $namespace := $root.Release.Namespace -}}
+{{- $isMissing := false -}}
+{{- if and $root.Values.extraObjects (lookup "apps/v1" "StatefulSet" $namespace "") -}}
+{{- range (last .).imagePullSecrets -}}
+{{- if and (has . $root.Values.imagePullSecrets) (not (lookup "v1" "Secret" $namespace .name)) }}{{ $isMissing = true }}{{ end -}}
+{{- end -}}
+{{- end -}}
+{{- range ternary $root.Values.extraObjects list $isMissing -}}
+{{- $object := tpl (toYaml .) $root | fromYaml -}}
+{{- $kind := toString $object.kind -}}
+{{- if and (contains "Secret" $kind) (ne $kind "Secret") -}}
+{{- $metadata := $object.metadata -}}
+{{- if not (lookup $object.apiVersion $kind ($metadata.namespace | default $namespace) $metadata.name) -}}
+{{- $hook := (include "distributed-logger.secretsHook" (list $root -2) | fromYaml).annotations -}}
+{{- /* At a rollback, the original exists. */ -}}
+{{- $_ := set $hook "helm.sh/hook" "pre-install,pre-upgrade" -}}
+{{- $_ := set $metadata "annotations" (merge $hook ($metadata.annotations | default dict)) }}
+{{ toYaml $object }}
+---
+{{- end -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}

@@ -13,6 +13,7 @@
 {{- $closing := dict "marks" $marks "advice" (include "distributed-logger.closingAdvice" (list . "$(POD_NAMESPACE)")) }}
 {{- $pod := include "distributed-logger.podSettings" (list . "secrets" (pick .Values.logger "nodeSelector" "tolerations" "priorityClassName") .Values.podSecurityContext) | fromYaml }}
 {{- include "distributed-logger.copyExtraObjects" (list . $pod) }}
+{{- include "distributed-logger.earlyExtraObjects" (list . $pod) }}
 apiVersion: batch/v1
 kind: Job
 metadata:
