@@ -211,7 +211,7 @@ export const SUITES: Readonly<Record<string, Suite>> = {
       tier: 'release',
       lane: 'local',
       minutes: 7,
-      tools: ['Alertmanager', 'Go', 'HAProxy', 'pip', 'syslog-ng'],
+      tools: ['Alertmanager', 'Go', 'HAProxy', 'kcat', 'pip', 'syslog-ng'],
     },
     files: 'test/shippers/*.test.ts',
     concurrency: 1,
