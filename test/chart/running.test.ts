@@ -7,6 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { closingProblem } from '../../src/secrets/closing.ts';
+import { storedProblem } from '../../src/secrets/stored.ts';
 import { FakeApiServer } from '../support/api-server.ts';
 import { find, get, pods, spec, type Workload } from '../support/manifests.ts';
 import { lastRelease } from '../support/releases.ts';
@@ -71,7 +72,8 @@ describe('an upgrade of a running release', () => {
 
   before(async () => {
     const collected = await render({ values: { collector: { enabled: true } } });
-    const known = [...collected, { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'any' } }];
+    const others = ['Pod', 'Secret'].map((kind) => ({ apiVersion: 'v1', kind, metadata: { name: 'any' } }));
+    const known = [...collected, ...others];
     server.route('GET', '*', ({ url }) => {
       const found = answer(url.pathname, known, running);
       return found && [200, found];
@@ -99,8 +101,17 @@ describe('an upgrade of a running release', () => {
     const set = values.flatMap((value) => ['--set', value]);
     return manifests(await runHelm([...args, ...set], environment));
   }
+  /** Adds the Secrets that the Job creates. */
+  function withSecrets(objects: readonly Manifest[]): Manifest[] {
+    const hasJob = objects.some(({ kind }) => kind === 'Job');
+    const secrets = hasJob ? jobOf(objects, 'default').plan.secrets : [];
+    return [
+      ...objects,
+      ...secrets.map(({ name }) => ({ apiVersion: 'v1', kind: 'Secret', metadata: { name } })),
+    ];
+  }
   const install = async (values: Readonly<Record<string, unknown>> = {}): Promise<void> => {
-    running = await render({ release: RELEASE, values });
+    running = withSecrets(await render({ release: RELEASE, values }));
   };
   const loggers = (objects: readonly Manifest[], name = NAME): Workload =>
     spec<Workload>(objects, 'StatefulSet', name);
@@ -217,7 +228,7 @@ describe('an upgrade of a running release', () => {
 
   const installLast = async (values = {}, release = RELEASE): Promise<void> => {
     const closed = { secrets: { generate: true }, ...values };
-    running = await render({ release, values: closed, chart: (await lastRelease()).chart });
+    running = withSecrets(await render({ release, values: closed, chart: (await lastRelease()).chart }));
   };
 
   /** What the Job says about the running pods, where Helm cannot look at them. */
@@ -303,6 +314,107 @@ describe('an upgrade of a running release', () => {
     await assertUpgrade(OPEN_API, null);
     await install(OPEN_API);
     await assertUpgrade({}, null);
+  });
+
+  describe('without a generated Secret', () => {
+    const CONSUL = `${NAME}-consul`;
+    const STORED = ['consul-gossip', 'consul-management'].map((purpose) => `${NAME}-generated-${purpose}`);
+    const EVERYTHING = {
+      collector: { enabled: true, clusterName: 'central' },
+      alerts: { alertmanagers: ['http://alertmanager:9093'] },
+      remoteClusters: { prod: { budgetBytes: '100Mi' } },
+    };
+    const all = (kind: string) => running.filter((object) => object.kind === kind);
+    const remove = (kind: string, names = all(kind).map(({ metadata }) => metadata.name)): void => {
+      running = running.filter((object) => object.kind !== kind || !names.includes(object.metadata.name));
+    };
+
+    /** Helm and the Job must both refuse because of that Secret, with the same words, or both continue. */
+    async function assertRefusal(secret: string | null, values: Values = {}): Promise<void> {
+      const { stored } = jobOf(await render({ release: RELEASE, values }), 'default');
+      const problem = await storedProblem(
+        stored,
+        { read: async ({ name }) => (find(running, 'Secret', name) ? {} : null) },
+        async (selector) =>
+          all('Pod').filter(({ metadata }) =>
+            selector.split(',').every((term) => metadata.labels[term.split('=')[0]] === term.split('=')[1]),
+          ),
+      );
+      if (secret === null) {
+        assert.equal(problem, null);
+        await upgraded(...flattened(values));
+        return;
+      }
+      assert.match(
+        problem,
+        new RegExp(`^The Secret ${secret} is missing.* delete statefulset \\S+ ${CONSUL}\``),
+      );
+      assert.match(
+        problem,
+        /--namespace default delete pvc --selector \S*component=consul,\S*instance=demo,/,
+      );
+      await assert.rejects(upgraded(...flattened(values)), ({ message }) => message.includes(problem));
+    }
+
+    for (const secret of STORED)
+      for (const states of ['+++', ' ++', '--+', '+'])
+        it(`refuses a new ${secret} until the servers "${states}" are deleted`, async () => {
+          const values = { consul: { replicas: states.length }, logger: { replicas: states.length } };
+          await install(values);
+          runPods(CONSUL, states);
+          await assertRefusal(null, values);
+          remove('Secret', [secret]);
+          await assertRefusal(secret, values);
+          remove('StatefulSet', [CONSUL]);
+          remove('Pod');
+          await assertRefusal(null, values);
+        });
+
+    it('refuses in an install of the last release too', async () => {
+      await installLast();
+      runPods(CONSUL, '+++');
+      await assertRefusal(null);
+      remove('Secret', STORED);
+      await assertRefusal(STORED[0]);
+    });
+
+    it('replaces all other Secrets', async () => {
+      await install(EVERYTHING);
+      runPods(CONSUL, '+++');
+      const names = all('Secret').map(({ metadata }) => metadata.name);
+      remove('Secret', [...new Set(names).difference(new Set(STORED))]);
+      assert.equal(all('Secret').length, 2);
+      await assertRefusal(null, EVERYTHING);
+    });
+
+    for (const [what, change] of [
+      ['wait for their first Secrets', (pod) => Object.assign(pod.status, { phase: 'Pending' })],
+      [
+        'are being deleted',
+        (pod) => Object.assign(pod.metadata, { deletionTimestamp: '2027-01-01T00:00:00Z' }),
+      ],
+    ] as const)
+      it(`continues if the servers ${what}`, async () => {
+        await install();
+        runPods(CONSUL, '---');
+        remove('Secret');
+        await assertRefusal(STORED[0]);
+        all('Pod').forEach(change);
+        await assertRefusal(null);
+      });
+
+    it('continues if the servers run with the Secrets of the user', async () => {
+      const own = { ...OWN_TOKENS, ...merged(OWN_TLS, OWN_ACL) };
+      await installLast({ ...OPEN, ...own });
+      runPods(CONSUL, '+++');
+      await assertRefusal(null, own);
+      await assertRefusal(null, { ...OWN_TOKENS, ...OWN_TLS });
+    });
+
+    it('checks no Secret with an external Consul', async () => {
+      const consul = { enabled: false, externalUrls: ['http://consul:8500'] };
+      assert.deepEqual(jobOf(await render({ values: { consul } }), 'default').stored.secrets, []);
+    });
   });
 
   it('protects the majority of Consul too, and that of the last release', async () => {

@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Closing } from '../../src/secrets/closing.ts';
 import { generateSecrets, type Plan, type SecretData } from '../../src/secrets/generate.ts';
+import type { Stored } from '../../src/secrets/stored.ts';
 import { readTokens, type Tokens } from '../../src/security/tokens.ts';
 import type { Manifest } from '../support/tools.ts';
 
@@ -11,8 +12,8 @@ import type { Manifest } from '../support/tools.ts';
 export function jobOf(objects: readonly Manifest[], namespace: string) {
   const { args } = objects.find(({ kind }) => kind === 'Job').spec.template.spec.containers[0];
   const texts: string[] = args.map((text: string) => text.replaceAll('$(POD_NAMESPACE)', namespace));
-  const [plan, , closing] = texts.map((text) => JSON.parse(text)) as [Plan, unknown, Closing];
-  return { texts, plan, closing };
+  const [plan, , closing, stored] = texts.map((text) => JSON.parse(text)) as [Plan, unknown, Closing, Stored];
+  return { texts, plan, closing, stored };
 }
 
 /** The Secrets that the plan creates, as NAMESPACE/NAME. */

@@ -29,6 +29,7 @@ nothing runs, and its part may change.
 {{- end -}}
 {{- include "distributed-logger.checkVolume" (list . "consul" $.Values.consul) -}}
 {{- include "distributed-logger.checkAtOnce" (list $ . "consul") -}}
+{{- include "distributed-logger.checkStoredSecrets" (list $ .) -}}
 {{- end -}}
 {{- end -}}
 {{- end -}}
@@ -91,6 +92,40 @@ lock its clients out unannounced.
 {{- define "distributed-logger.closingAdvice" -}}
 {{- $fullname := include "distributed-logger.fullname" (first .) -}}
 this install lacks TLS between its pods or tokens, and a rolling update cannot turn them on. To close the install, run `kubectl --namespace {{ last . }} delete statefulset --cascade=foreground {{ $fullname }}{{ if (first .).Values.consul.enabled }} {{ $fullname }}-consul{{ end }}` and upgrade again. The records remain, appends pause until the new pods are ready, and clients then need a token unless you set api.open=true. To keep the install open, set secrets.generate=false. See docs/how-to/upgrade.md#close-an-open-install
+{{- end -}}
+
+{{/* The generated Secrets whose values Consul stores on its volumes, as JSON for src/secrets/stored.ts. Takes (list $ "namespace, or a variable for it"). */}}
+{{- define "distributed-logger.storedSecrets" -}}
+{{- $root := first . -}}
+{{- $secrets := list -}}
+{{- range $root.generatedSecrets -}}
+{{- if has .name (list $root.Values.consul.acl.managementSecret.name $root.Values.consul.gossip.keySecret.name) -}}
+{{- $secrets = append $secrets (pick . "namespace" "name") -}}
+{{- end -}}
+{{- end -}}
+{{- $selector := include "distributed-logger.podSelector" $root | replace "component=logger" "component=consul" -}}
+{{- $deleteServers := printf "kubectl --namespace %s delete statefulset --cascade=foreground %s-consul" (last .) (include "distributed-logger.fullname" $root) -}}
+{{- $deleteVolumes := printf "kubectl --namespace %s delete pvc --selector %s" (last .) $selector -}}
+{{- $advice := printf "is missing, and a new one would not replace the value that Consul has stored on its volumes. To replace that value, run `%s` and `%s`, and upgrade again. The records remain, and appends continue while the loggers keep their leader. To restore the Secret instead, see docs/how-to/runbooks/consul-secrets.md" $deleteServers $deleteVolumes -}}
+{{- dict "secrets" $secrets "selector" $selector "advice" $advice | toJson -}}
+{{- end -}}
+
+{{/* The check of src/secrets/stored.ts, because Helm does not show why a Job failed. Takes (list $ <Consul's StatefulSet>). */}}
+{{- define "distributed-logger.checkStoredSecrets" -}}
+{{- $namespace := (first .).Release.Namespace -}}
+{{- $set := last . -}}
+{{- $stored := include "distributed-logger.storedSecrets" (list (first .) $namespace) | fromJson -}}
+{{- range $secret := $stored.secrets -}}
+{{- if not (lookup "v1" "Secret" $namespace $secret.name) -}}
+{{- range until (int $set.spec.replicas) -}}
+{{- $pod := lookup "v1" "Pod" $namespace (printf "%s-%d" $set.metadata.name .) -}}
+{{- $isIdle := or (eq (dig "status" "phase" "" $pod) "Pending") (dig "metadata" "deletionTimestamp" "" $pod) -}}
+{{- if and (not $isIdle) (contains (quote $secret.name) (toJson $pod.spec)) -}}
+{{- fail (printf "The Secret %s %s" $secret.name $stored.advice) -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}
 {{- end -}}
 
 {{/*

@@ -4,7 +4,7 @@
 {{- if .generatesTokens }}
 {{- $_ := set $plan "directory" (dict "namespace" "$(POD_NAMESPACE)" "name" (include "distributed-logger.generatedName" (list . "api-tokens"))) }}
 {{- end }}
-{{- /* Argo CD cannot run the checks of _running.tpl, so the Job repeats this one. */}}
+{{- /* Argo CD cannot run the checks of _running.tpl, so the Job repeats checkAtOnce and checkStoredSecrets. */}}
 {{- $marks := list }}
 {{- range include "distributed-logger.atOnce" . | fromJsonArray }}
 {{- $selector := include "distributed-logger.podSelector" $ | replace "component=logger" (print "component=" .role) }}
@@ -23,7 +23,7 @@ spec:
   activeDeadlineSeconds: 600
   podFailurePolicy:
     rules:
-      # The Job has refused to close a running install, and another attempt would do the same.
+      # The Job has refused the upgrade, and another attempt would do the same.
       - action: FailJob
         onExitCodes: {operator: In, values: [78]}
   # For tools that apply a hook as an ordinary object: a Job cannot be changed.
@@ -48,6 +48,7 @@ spec:
             - {{ toJson $plan | squote }}
             - {{ include "distributed-logger.generatedLabel" . | fromYaml | toJson | squote }}
             - {{ toJson $closing | squote }}
+            - {{ include "distributed-logger.storedSecrets" (list . "$(POD_NAMESPACE)") | squote }}
           env:
             {{- include "distributed-logger.podNamespaceEnv" . | nindent 12 }}
           terminationMessagePolicy: FallbackToLogsOnError
