@@ -92,6 +92,7 @@ describe('the chart with values-secure.yaml', () => {
       acl: [
         `${NAME}-consul-tls: ca.crt`,
         `${NAME}-consul-management: token`,
+        `${NAME}-consul-gossip: key`,
         // All keys, because one may be the next token.
         `${NAME}-consul-token: all`,
         `${NAME}-consul-metrics-token: token`,

@@ -24,7 +24,7 @@ spec:
         app.kubernetes.io/instance: distributed-logger
         app.kubernetes.io/name: distributed-logger
       annotations:
-        checksum/config: e8e65e2f2dafaed25ad8dbdaf073018d34e57009cfb38c168396225de41222d0
+        checksum/config: a990f5a5eaa4c29e086f2059a981baf295800b244e63a594bb254d08568936b6
     spec:
       serviceAccountName: distributed-logger-consul
       automountServiceAccountToken: false
@@ -53,6 +53,8 @@ spec:
               value: /secrets/consul-ca/ca.crt
             - name: MANAGEMENT_TOKEN_FILE
               value: /secrets/management/token
+            - name: GOSSIP_KEY_FILE
+              value: /secrets/gossip/key
             - name: GRANTS
               value: "[{\"key\":\"token\",\"policy\":\"distributed-logger\",\"rules\":\"/acl/policy.hcl\",\"tokens\":\"/secrets/tokens\"},{\"key\":\"token\",\"policy\":\"distributed-logger-metrics\",\"rules\":\"/acl/metrics.hcl\",\"tokens\":\"/secrets/metrics\"}]"
           ports:
@@ -92,6 +94,9 @@ spec:
             - name: management
               mountPath: /secrets/management
               readOnly: true
+            - name: gossip
+              mountPath: /secrets/gossip
+              readOnly: true
             - name: tokens
               mountPath: /secrets/tokens
               readOnly: true
@@ -116,6 +121,13 @@ spec:
             items:
               - key: token
                 path: token
+        - name: gossip
+          secret:
+            secretName: distributed-logger-generated-consul-gossip
+            defaultMode: 288 # r--r-----
+            items:
+              - key: key
+                path: key
         - name: tokens
           secret:
             secretName: distributed-logger-generated-consul-token

@@ -2,13 +2,15 @@
 // access control.
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
-import { randomUUID } from 'node:crypto';
+import { randomBytes, randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { createInterface } from 'node:readline';
 import { describe, it, type TestContext } from 'node:test';
 import { freePorts } from '../../../src/stack/ports.ts';
+import { findConsul } from '../../../src/stack/tools/consul.ts';
 import { testConsul } from '../../support/consul.ts';
 import { eventually } from '../../support/eventually.ts';
 import { environment, get, onlyContainer, spec, type Workload } from '../../support/manifests.ts';
@@ -68,6 +70,7 @@ function start(test: TestContext, directory: string, environment: Record<string,
       ...environment,
       PORT: String(port),
       EVERY_MS: '100',
+      COMPARE_MS: '300',
       RETIRE_MS: String(RETIRE_MS),
     },
     stdio: ['ignore', 'pipe', 'pipe'],
@@ -179,5 +182,177 @@ describe('the chart’s program for Consul’s access control', () => {
     const page = await readFile('docs/how-to/secure.md', 'utf8');
     const documented = /```hcl\n([\s\S]*?)```/.exec(page)?.[1]?.replaceAll('CLUSTER', NAME);
     assert.equal(await unpack(directory), documented);
+  });
+});
+
+const GOSSIP = `${NAME}-generated-consul-gossip`;
+const MANAGEMENT = `${NAME}-generated-consul-management`;
+const TOKEN_WARNING = /warning: Consul accepts a management token that is not in the Secret/;
+const KEY_WARNING = /warning: Consul's keyring has a gossip key that is not in the Secret/;
+const newKey = (): string => randomBytes(32).toString('base64');
+
+/** The runbook's kubectl: each Secret is a file, `exec` runs here, and the test carries out a rollout. */
+const KUBECTL = `
+uuidgen() { node --print 'crypto.randomUUID()'; }
+consul() { "$CONSUL_BIN" "$@"; }
+kubectl() {
+  shift 2
+  case "$1 $2" in
+    exec*) shift 3; CONSUL_HTTP_TOKEN=$(cat token-of-pod) "\${@/#\\/consul\\/data/$DATA}" ;;
+    'get secret') base64 < "$3" ;;
+    'patch secret') jq -j '.stringData[]' <<< "$5" > "$3" ;;
+    'create secret') printf %s "\${6#*=}" > "$4" ;;
+    'label secret') test -e "$3" ;;
+    'rollout restart') echo rollout ;;
+    'rollout status') read -r ;;
+    *) return 1
+  esac
+}
+`;
+
+/** Three servers that take their token and key from the Secrets at each start, as the chart's do, and the program beside them. */
+async function closedConsul(test: TestContext) {
+  const directory = await mkdtemp(join(tmpdir(), 'distributed-logger-acl-'));
+  test.after(() => rm(directory, { recursive: true, force: true }));
+  const put = (name: string, value: string) => writeFile(join(directory, name), value);
+  const secret = (name: string) => readFile(join(directory, name), 'utf8');
+  await unpack(directory);
+  for (const grant of ['tokens', 'metrics']) {
+    await mkdir(join(directory, grant));
+    await put(`${grant}/token`, randomUUID());
+  }
+  await put(MANAGEMENT, randomUUID());
+  await put(GOSSIP, newKey());
+
+  const { path, version } = await findConsul();
+  const settings = {};
+  async function readSecrets(): Promise<void> {
+    const token = await secret(MANAGEMENT);
+    await put('token-of-pod', token);
+    const name = version.major > 1 || version.minor >= 11 ? 'initial_management' : 'master';
+    const acl = { enabled: true, default_policy: 'deny', tokens: { [name]: token, agent: token } };
+    Object.assign(settings, { acl, encrypt: await secret(GOSSIP) });
+  }
+  await readSecrets();
+  const consul = await testConsul(test, { servers: 3, extraFor: () => settings });
+  const [first] = consul.servers;
+  const [port] = await freePorts(1);
+  const files = {
+    MANAGEMENT_TOKEN_FILE: join(directory, MANAGEMENT),
+    GOSSIP_KEY_FILE: join(directory, GOSSIP),
+  };
+  const environment = { ...files, CONSUL_URLS: consul.urls.join(), GRANTS: await grantsIn(directory) };
+  const keeper = start(test, directory, environment, port);
+  await eventually('the policies exist', keeper.ready);
+
+  async function restart(servers = consul.servers, { empty = false } = {}): Promise<void> {
+    await Promise.all(servers.map((server) => server.kill()));
+    if (empty) for (const { dataDirectory } of servers) await rm(dataDirectory, { recursive: true });
+    await readSecrets();
+    await Promise.all(servers.map((server) => server.start()));
+    await consul.waitForLeader();
+  }
+
+  /** Runs the commands under a heading of the runbook. */
+  async function follow(heading: string): Promise<void> {
+    const page = await readFile('docs/how-to/runbooks/consul-secrets.md', 'utf8');
+    const section = page.split(/^## /m).find((text) => text.startsWith(heading));
+    for (const [, commands] of section.matchAll(/```sh\n([^`]*)```/g)) {
+      const env = {
+        ...process.env,
+        CONSUL_BIN: path,
+        CONSUL_HTTP_ADDR: first.url,
+        DATA: first.dataDirectory,
+      };
+      const shell = spawn('bash', ['-c', KUBECTL + commands], {
+        cwd: directory,
+        env,
+        stdio: ['pipe', 'pipe', 'inherit'],
+      });
+      test.after(() => shell.kill());
+      const ended = once(shell, 'close');
+      for await (const line of createInterface(shell.stdout)) {
+        if (line !== 'rollout') continue;
+        await restart();
+        await eventually('the new token works', keeper.ready);
+        shell.stdin.end('\n');
+      }
+      assert.deepEqual(await ended, [0, null]);
+    }
+  }
+
+  const isAccepted = async (token: string) =>
+    (await call(first.url, token, 'GET', 'acl/tokens')).status === 200;
+
+  /** Consul has only the values of the Secrets, and a server with an empty volume joins. */
+  async function assertWhole(oldToken: string): Promise<void> {
+    const token = await secret(MANAGEMENT);
+    await eventually('the new token works', () => isAccepted(token));
+    await eventually('the old token is refused', async () => !(await isAccepted(oldToken)));
+    const keyring = JSON.parse((await call(first.url, token, 'GET', 'operator/keyring')).body);
+    assert.deepEqual(
+      keyring.map(({ Keys }) => Keys),
+      [{ [await secret(GOSSIP)]: 3 }],
+    );
+    await eventually('the program is ready', keeper.ready);
+    const before = keeper.said().length;
+    await restart(consul.servers.slice(2), { empty: true });
+    assert.doesNotMatch(keeper.said().slice(before), /warning/);
+  }
+
+  return { directory, put, secret, keeper, restart, follow, isAccepted, assertWhole };
+}
+
+describe('the runbook for Consul’s management token and gossip key', () => {
+  it('replaces both in a running Consul, and restores their deleted Secrets', async (test) => {
+    const { directory, secret, keeper, follow, assertWhole } = await closedConsul(test);
+    const values = () => Promise.all([MANAGEMENT, GOSSIP].map(secret));
+    const [oldToken, oldKey] = await values();
+    assert.doesNotMatch(keeper.said(), /warning/);
+    await follow('Replace the gossip key');
+    await follow('Replace the management token');
+    const replaced = await values();
+    assert.notEqual(replaced[1], oldKey);
+
+    for (const name of [MANAGEMENT, GOSSIP]) await rm(join(directory, name));
+    await follow('Restore a deleted Secret');
+    assert.deepEqual(await values(), replaced);
+    await assertWhole(oldToken);
+  });
+
+  it('ends the warnings about volumes that were restored without their Secrets', async (test) => {
+    const { put, secret, keeper, restart, isAccepted, assertWhole } = await closedConsul(test);
+    const [oldToken, oldKey, token, key] = [
+      await secret(MANAGEMENT),
+      await secret(GOSSIP),
+      randomUUID(),
+      newKey(),
+    ];
+    await put(MANAGEMENT, token);
+    await put(GOSSIP, key);
+    await restart();
+    for (const warning of [TOKEN_WARNING, KEY_WARNING])
+      await eventually(`the program logs ${warning}`, async () => warning.test(keeper.said()));
+    assert.ok(await isAccepted(oldToken));
+    assert.ok(await keeper.ready(), 'a warning does not block an install');
+    for (const value of [oldToken, oldKey, token, key])
+      assert.ok(!keeper.said().includes(value), 'no secret is printed');
+
+    await restart(undefined, { empty: true });
+    await assertWhole(oldToken);
+  });
+
+  it('can rely on the program having the gossip key, in its own pod and in Consul’s', async () => {
+    const oneOfEach = { logger: { replicas: 1 }, consul: { replicas: 1 } };
+    for (const [values, kind, name] of [
+      [{}, 'Deployment', `${NAME}-acl`],
+      [oneOfEach, 'StatefulSet', `${NAME}-consul`],
+    ] as const) {
+      const { containers, volumes } = get(await render({ values }), kind, name).spec.template.spec;
+      const { env, volumeMounts } = containers.find((container) => container.name === 'acl');
+      const volume = volumes.find(({ secret }) => secret?.secretName === GOSSIP);
+      const { mountPath } = volumeMounts.find((mount) => mount.name === volume.name);
+      assert.equal(env.find((variable) => variable.name === 'GOSSIP_KEY_FILE').value, `${mountPath}/key`);
+    }
   });
 });

@@ -12,6 +12,7 @@ is only for one server and one logger, which an upgrade interrupts anyway.
 {{- /* Consul's container has a port named http, and the names must differ within a pod. */}}
 {{- $port := $isSidecar | ternary "acl" "http" }}
 {{- $management := .Values.consul.acl.managementSecret }}
+{{- $gossip := .Values.consul.gossip.keySecret }}
 {{- $token := .Values.consul.tokenSecret }}
 {{- $metrics := .Values.monitoring.consulTokenSecret }}
 {{- $grants := list (dict "policy" $fullname "rules" "/acl/policy.hcl" "tokens" "/secrets/tokens" "key" $token.key) }}
@@ -32,6 +33,10 @@ is only for one server and one logger, which an upgrade interrupts anyway.
     {{- end }}
     - name: MANAGEMENT_TOKEN_FILE
       value: /secrets/management/{{ $management.key }}
+    {{- if $gossip.name }}
+    - name: GOSSIP_KEY_FILE
+      value: /secrets/gossip/{{ $gossip.key }}
+    {{- end }}
     - name: GRANTS
       value: {{ $grants | toJson | quote }}
   ports:
@@ -61,6 +66,9 @@ is only for one server and one logger, which an upgrade interrupts anyway.
     {{- include "distributed-logger.secretMount" "consul-ca" | nindent 4 }}
     {{- end }}
     {{- include "distributed-logger.secretMount" "management" | nindent 4 }}
+    {{- if $gossip.name }}
+    {{- include "distributed-logger.secretMount" "gossip" | nindent 4 }}
+    {{- end }}
     {{- include "distributed-logger.secretMount" "tokens" | nindent 4 }}
     {{- if include "distributed-logger.consulMonitored" . }}
     {{- include "distributed-logger.secretMount" "metrics" | nindent 4 }}
@@ -69,6 +77,7 @@ is only for one server and one logger, which an upgrade interrupts anyway.
 
 {{- define "distributed-logger.aclVolumes" -}}
 {{- $management := .Values.consul.acl.managementSecret }}
+{{- $gossip := .Values.consul.gossip.keySecret }}
 {{- $token := .Values.consul.tokenSecret }}
 {{- $metrics := .Values.monitoring.consulTokenSecret -}}
 - name: acl
@@ -78,6 +87,9 @@ is only for one server and one logger, which an upgrade interrupts anyway.
 {{- include "distributed-logger.secretVolume" (list "consul-ca" .Values.consul.tls.secretName (list "ca.crt")) | nindent 0 }}
 {{- end }}
 {{- include "distributed-logger.secretVolume" (list "management" $management.name (list $management.key)) | nindent 0 }}
+{{- if $gossip.name }}
+{{- include "distributed-logger.secretVolume" (list "gossip" $gossip.name (list $gossip.key)) | nindent 0 }}
+{{- end }}
 {{- include "distributed-logger.secretVolume" (list "tokens" $token.name list) | nindent 0 }}
 {{- if include "distributed-logger.consulMonitored" . }}
 {{- include "distributed-logger.secretVolume" (list "metrics" $metrics.name (list $metrics.key)) | nindent 0 }}
