@@ -1,4 +1,4 @@
-// What the tests of the recipes share: a recipe's file with a test's addresses, its process, and the failover.
+// What the tests of the recipes share: loggers that need a token, a recipe's file with a test's addresses, its process, and the failover.
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -8,9 +8,11 @@ import { join } from 'node:path';
 import type { Writable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { guardChild } from '../../src/stack/child.ts';
+import { closedInstall } from '../support/closed-install.ts';
+import type { ConsulCluster } from '../support/consul.ts';
 import { eventually } from '../support/eventually.ts';
 import type { LoggerProcess } from '../support/logger-process.ts';
-import type { Owner } from '../support/loggers.ts';
+import { Loggers, type Owner } from '../support/loggers.ts';
 
 /** Each round is more than the default queue of an SDK. */
 const ROUND = 2500;
@@ -18,6 +20,23 @@ const ROUND = 2500;
 const FROZEN_MS = 250;
 /** Variables that would send a shipper elsewhere, or add resource detectors. */
 const AMBIENT = /^(OTEL_|(https?|all)_proxy$)/i;
+
+export interface Install {
+  readonly leader: LoggerProcess;
+  readonly follower: LoggerProcess;
+  readonly otherFollower: LoggerProcess;
+  /** The chart's `app-token`. */
+  readonly token: string;
+}
+
+/** Three loggers with the chart's default protections. */
+export async function startInstall(t: Owner, consul: ConsulCluster): Promise<Install> {
+  const closed = await closedInstall(t);
+  const loggers = await Loggers.start(t, { consulUrls: consul.urls, ...closed.loggers });
+  const leader = await loggers.inSync();
+  const [follower, otherFollower] = loggers.others(leader);
+  return { leader, follower, otherFollower, token: closed.tokenOf('app') };
+}
 
 export async function directoryOf(t: Owner): Promise<string> {
   const directory = await mkdtemp(join(tmpdir(), 'distributed-logger-shipper-'));
@@ -54,14 +73,15 @@ export function startShipper(t: Owner, cwd: string, [command = '', ...args]: str
 }
 
 /** Resolves with the messages of checkout's errors, once there are so many different ones. */
-export const errorsOfCheckout = (logger: LoggerProcess, count: number): Promise<string[]> =>
+export const errorsOfCheckout = ({ follower, token }: Install, count: number): Promise<string[]> =>
   eventually(`${count} errors of checkout are found`, async () => {
     const query = new URLSearchParams({
       q: 'level:error AND service:checkout',
       limit: '100000',
       order: 'oldest',
     });
-    const answer = await fetch(`${logger.api}/api/v1/search?${query}`);
+    const headers = { authorization: `Bearer ${token}` };
+    const answer = await fetch(`${follower.api}/api/v1/search?${query}`, { headers });
     const rows = (await answer.text()).trim().split('\n');
     const messages = rows.flatMap((row) => JSON.parse(row).message ?? []);
     return new Set(messages).size >= count && messages;
@@ -73,7 +93,7 @@ export const errorsOfCheckout = (logger: LoggerProcess, count: number): Promise<
  */
 export async function logThroughKill(
   t: Owner,
-  { leader, follower }: { readonly leader: LoggerProcess; readonly follower: LoggerProcess },
+  install: Install,
   log: (message: string) => void,
 ): Promise<number> {
   const logged: string[] = [];
@@ -85,13 +105,13 @@ export async function logThroughKill(
     }
   };
   round();
-  await errorsOfCheckout(follower, logged.length);
-  leader.pause();
+  await errorsOfCheckout(install, logged.length);
+  install.leader.pause();
   round();
   await sleep(FROZEN_MS);
-  await leader.kill();
+  await install.leader.kill();
   round();
-  const found = await errorsOfCheckout(follower, logged.length);
+  const found = await errorsOfCheckout(install, logged.length);
   assert.deepEqual([...new Set(found)], logged);
   t.diagnostic(`${found.length - logged.length} duplicates`);
   return found.length - logged.length;

@@ -40,7 +40,6 @@ data:
       otlp_http:
         endpoint: http://distributed-logger-leader:8080
         headers:
-          Authorization: Bearer ${env:TOKEN}
           Dlog-Topic: pods.{namespace}
           # The loggers store a request that this sender repeats only once.
           Dlog-Sender: otel-collector/${env:NODE_NAME}
@@ -75,7 +74,7 @@ spec:
           args: [--config=/config/otel-collector.yaml, --config=/config/pods.yaml]
           env:
             - { name: NODE_NAME, valueFrom: { fieldRef: { fieldPath: spec.nodeName } } }
-            - name: TOKEN
+            - name: DLOG_TOKEN
               valueFrom: { secretKeyRef: { name: distributed-logger-generated-collector-token, key: token } }
           resources:
             requests: { cpu: 50m, memory: 128Mi }

@@ -18,8 +18,10 @@ exporters:
   # Older releases call it otlphttp.
   otlp_http:
     endpoint: http://127.0.0.1:8081
-    # By default, a batch is dropped if its token is refused or its topic is missing.
-    headers: { Dlog-Retry-Refusals: 'true' }
+    headers:
+      Authorization: Bearer ${env:DLOG_TOKEN}
+      # By default, a batch is dropped if its token is refused or its topic is missing.
+      Dlog-Retry-Refusals: 'true'
     # By default, a batch is dropped after five minutes.
     retry_on_failure:
       max_elapsed_time: 0

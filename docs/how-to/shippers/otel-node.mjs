@@ -4,9 +4,12 @@ import { OTLPLogExporter } from '@opentelemetry/exporter-logs-otlp-proto';
 import { resourceFromAttributes } from '@opentelemetry/resources';
 import { BatchLogRecordProcessor, LoggerProvider } from '@opentelemetry/sdk-logs';
 
-// A batch is dropped after this time, or after six attempts. The default is 10 s.
-const TIMEOUT_MS = 30_000;
-const exporter = new OTLPLogExporter({ url: 'http://127.0.0.1:8081/v1/logs', timeoutMillis: TIMEOUT_MS });
+const exporter = new OTLPLogExporter({
+  url: 'http://127.0.0.1:8081/v1/logs',
+  headers: { Authorization: `Bearer ${process.env.DLOG_TOKEN}` },
+  // A batch is dropped after this time, or after six attempts. The default is 10 s.
+  timeoutMillis: 30_000,
+});
 
 // Call `await provider.shutdown()` before the program ends, or the last records are lost.
 export const provider = new LoggerProvider({
