@@ -47,9 +47,9 @@ export interface ClientOptions {
   /** Called for every failed attempt that will be repeated. The default emits a Node.js warning once a call has failed for 5 s. */
   readonly onRetry?: (retry: Retry) => void;
   /** Bearer token for the loggers; empty for none. A function is called for each request, so the token can be rotated. */
-  readonly token?: string | (() => string);
+  readonly token?: string | (() => string) | undefined;
   /** Path of a file with the bearer token, instead of `token`; empty for none. The client notices when the file changes. */
-  readonly tokenFile?: string;
+  readonly tokenFile?: string | undefined;
   /**
    * Authorities to trust for loggers with https:// URLs. If this is set or a target is https://, the client uses no http:// address
    * except the given targets.
@@ -167,7 +167,7 @@ function warnOfLongFailures(): (retry: Retry) => void {
   };
 }
 
-export function accessOf({ token = '', ca }: { token?: string | (() => string); ca?: Authorities }): Access {
+export function accessOf({ token = '', ca }: Pick<ClientOptions, 'token' | 'ca'>): Access {
   return {
     token: typeof token === 'function' ? token : () => token,
     ca: typeof ca === 'function' ? ca : () => ca,

@@ -1,5 +1,5 @@
 // The package @distributed-logger/client as an application uses it: packed, installed from the registry, compiled, and run against a
-// real logger. The examples are those of its pages.
+// real logger that needs a token. The examples are those of its pages.
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { readFileSync } from 'node:fs';
@@ -9,6 +9,7 @@ import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
+import { closedInstall } from '../../support/closed-install.ts';
 import { sharedConsul } from '../../support/consul.ts';
 import { Loggers } from '../../support/loggers.ts';
 
@@ -38,7 +39,7 @@ const CONSUMER = {
 
 const COMMON_JS = `import { type Acknowledgement, Producer } from '@distributed-logger/client';
 async function main(): Promise<void> {
-  await using producer = new Producer({ target: 'http://127.0.0.1:8081' });
+  await using producer = new Producer({ target: 'http://127.0.0.1:8081', tokenFile: process.env.DLOG_TOKEN_FILE });
   const { offset }: Acknowledgement = await producer.send('required');
   console.log((await producer.client.read({ offset })).records[0]?.value);
 }
@@ -49,10 +50,11 @@ describe('the package @distributed-logger/client', () => {
   const consul = sharedConsul();
   let directory: string;
   let url: string;
+  let credentials: { DLOG_TOKEN: string; DLOG_TOKEN_FILE: string };
   const ends: (() => Promise<void>)[] = [];
 
   async function run(program: string, args: readonly string[], input = ''): Promise<string> {
-    const options = { cwd: directory, timeout: TIMEOUT_MS };
+    const options = { cwd: directory, timeout: TIMEOUT_MS, env: { ...process.env, ...credentials } };
     const running = promisify(execFile)(program, args, options);
     running.child.stdin?.end(input);
     const { stdout } = await running.catch((error: { stdout?: string; stderr?: string }) =>
@@ -63,7 +65,9 @@ describe('the package @distributed-logger/client', () => {
 
   before(async () => {
     const owner = { after: (end: () => Promise<void>) => void ends.push(end), diagnostic: () => {} };
-    const loggers = await Loggers.start(owner, { consulUrls: consul().urls, count: 1 });
+    const closed = await closedInstall(owner);
+    credentials = { DLOG_TOKEN: closed.tokenOf('app'), DLOG_TOKEN_FILE: closed.appTokenFile };
+    const loggers = await Loggers.start(owner, { consulUrls: consul().urls, count: 1, ...closed.loggers });
     url = loggers.apis[0] as string;
     directory = await mkdtemp(join(tmpdir(), 'dlog-client-'));
     ends.push(() => rm(directory, { recursive: true }));
@@ -104,16 +108,19 @@ describe('the package @distributed-logger/client', () => {
 
   for (const at of examples.keys())
     it(`runs example ${at + 1}`, async () => {
-      const before = await endOf(url);
+      const before = await endOf(url, credentials.DLOG_TOKEN);
       const output = await run(process.execPath, [`example-${at}.ts`], 'one\ntwo\n');
-      assert.ok(output !== '' || (await endOf(url)) > before, 'it prints or appends');
+      assert.ok(output !== '' || (await endOf(url, credentials.DLOG_TOKEN)) > before, 'it prints or appends');
     });
 });
 
 const pick = (from: Readonly<Record<string, unknown>>, names: readonly string[]) =>
   Object.fromEntries(names.map((name) => [name, from[name]]));
 
-async function endOf(url: string): Promise<number> {
-  const status = (await (await fetch(`${url}/api/v1/status`)).json()) as { offsets: { end: number } };
+async function endOf(url: string, token: string): Promise<number> {
+  const headers = { authorization: `Bearer ${token}` };
+  const status = (await (await fetch(`${url}/api/v1/status`, { headers })).json()) as {
+    offsets: { end: number };
+  };
   return status.offsets.end;
 }
