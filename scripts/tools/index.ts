@@ -14,6 +14,7 @@ export {
   kafkaForPython,
   kafkaJars,
   kafkaPythonSuite,
+  mirrorMakerJars,
   springJars,
   streamsJars,
 } from './kafka.ts';

@@ -57,6 +57,7 @@ const STREAMS: readonly Artifact[] = [
 ];
 const PROTOCOL: readonly Artifact[] = [['org.apache.kafka', 'kafka-clients', PROTOCOL_VERSION]];
 const FILE_CONNECTORS: readonly Artifact[] = [['org.apache.kafka', 'connect-file', KAFKA_VERSION]];
+const MIRROR_MAKER: readonly Artifact[] = [['org.apache.kafka', 'connect-mirror', KAFKA_VERSION]];
 const SPRING: readonly Artifact[] = [
   ['org.springframework.boot', 'spring-boot-starter-kafka', SPRING_VERSION],
 ];
@@ -103,6 +104,8 @@ export const fileConnectorJar = async (): Promise<string> =>
     await jarsOf(`kafka-connect-file-${KAFKA_VERSION}`, FILE_CONNECTORS),
     `connect-file-${KAFKA_VERSION}.jar`,
   );
+/** Only adds to `kafkaJars`. */
+export const mirrorMakerJars = (): Promise<string> => jarsOf(`kafka-mirror-${KAFKA_VERSION}`, MIRROR_MAKER);
 export const springJars = (): Promise<string> => jarsOf(`spring-kafka-${SPRING_VERSION}`, SPRING);
 
 /** The jar with the definitions of the messages. */

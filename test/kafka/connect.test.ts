@@ -1,5 +1,5 @@
 // Kafka's quick start, whose last step is Connect, and Connect's distributed mode. The settings are those in Kafka's config directory,
-// except for addresses and paths.
+// except for addresses, paths and the login.
 import assert from 'node:assert/strict';
 import { appendFile, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -8,7 +8,14 @@ import { fileConnectorJar, kafkaJars } from '../../scripts/tools/index.ts';
 import { freePorts } from '../../src/stack/ports.ts';
 import { sharedConsul } from '../support/consul.ts';
 import { eventually } from '../support/eventually.ts';
-import { Cluster, startJava, temporaryDirectory } from './programs.ts';
+import {
+  Cluster,
+  propertiesFile,
+  startJava,
+  temporaryDirectory,
+  topicsCreatedBy,
+  withPrefix,
+} from './programs.ts';
 import { tool } from './tool.ts';
 
 const JSON_CONVERTER = 'org.apache.kafka.connect.json.JsonConverter';
@@ -45,14 +52,6 @@ async function pipeline(t: TestContext, { bootstrap }: Cluster, topic: string) {
       await eventually(`the sink has written "${last}"`, async () => (await read()).includes(`${last}\n`));
       assert.equal(await read(), expected);
     },
-    async fileOf(name: string, settings: object): Promise<string> {
-      const path = join(directory, `${name}.properties`);
-      await writeFile(
-        path,
-        Object.entries(settings).map((setting) => `${setting.join('=')}\n`),
-      );
-      return path;
-    },
   };
 }
 
@@ -81,14 +80,10 @@ test("Kafka's quick start, through kills of the leader", async (t) => {
   });
 
   await t.test('copies a file with Connect, into a topic that nobody has created', async (part) => {
-    const { directory, worker, connectors, fileOf, add, copied } = await pipeline(
-      part,
-      cluster,
-      'connect-test',
-    );
+    const { directory, worker, connectors, add, copied } = await pipeline(part, cluster, 'connect-test');
     const standalone = { ...worker, 'offset.storage.file.filename': join(directory, 'connect.offsets') };
     const files = await Promise.all(
-      [standalone, ...connectors].map((settings, at) => fileOf(String(at), settings)),
+      [standalone, ...connectors].map((settings) => propertiesFile(part, settings)),
     );
     await startConnect(part, 'Standalone', ...files);
     await copied('foo\nbar\n');
@@ -103,16 +98,21 @@ test("Kafka's quick start, through kills of the leader", async (t) => {
 });
 
 test('distributed Connect keeps its connectors and offsets through a kill of the leader and its own restart', async (t) => {
-  const cluster = await Cluster.start(t, consul());
-  const { url, worker, connectors, fileOf, add, copied } = await pipeline(t, cluster, 'lines');
+  const creates = await topicsCreatedBy('Kafka Connect');
+  const cluster = await Cluster.startClosed(t, consul(), { uses: ['lines'], creates });
+  await cluster.create('lines', 1);
+  const { url, worker, connectors, add, copied } = await pipeline(t, cluster, 'lines');
   const storage = Object.entries({ offset: 'offsets', config: 'configs', status: 'status' }).flatMap(
     ([kind, name]) => [
       [`${kind}.storage.topic`, `connect-${name}`],
       [`${kind}.storage.replication.factor`, 1],
     ],
   );
-  const file = await fileOf('worker', {
+  const file = await propertiesFile(t, {
     ...worker,
+    ...cluster.login,
+    ...withPrefix('producer.', cluster.login),
+    ...withPrefix('consumer.', cluster.login),
     'group.id': 'connect-cluster',
     ...Object.fromEntries(storage),
   });

@@ -1,12 +1,14 @@
 // What the tests of whole programs share: a cluster, Java processes, and a way to write and read topics.
 // KAFKA_REFERENCE=1 runs them against Kafka's own brokers, without the faults, to check what they expect.
-import { mkdtemp, rm } from 'node:fs/promises';
+import { randomUUID } from 'node:crypto';
+import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { findJava, findPython, kafkaForPython, run } from '../../scripts/tools/index.ts';
 import { KafkaBrokers } from '../bench/kafka-brokers.ts';
+import { closedInstall } from '../support/closed-install.ts';
 import type { ConsulCluster } from '../support/consul.ts';
 import { eventually } from '../support/eventually.ts';
 import { Running } from './client.ts';
@@ -25,12 +27,43 @@ export interface Read extends Required<Written> {
   readonly isCreateTime: boolean;
 }
 
+/** The topics that the manual's table says this program creates. */
+export async function topicsCreatedBy(program: string): Promise<string[]> {
+  const rows = (await readFile('docs/how-to/topics.md', 'utf8')).split('\n');
+  const [, cell] = rows.find((row) => row.startsWith(`| ${program} `)).split(' | ');
+  return Array.from(cell.matchAll(/`(.+?)`/g), ([, name]) => name);
+}
+
+/** What a program does with topics, by name or by a prefix with `*`. */
+interface Needs {
+  readonly uses: readonly string[];
+  readonly creates: readonly string[];
+}
+
+/** The Java client's settings for a token. Kafka's own brokers get none. */
+const loginWith = (token: string): Record<string, string> =>
+  token === ''
+    ? {}
+    : {
+        'security.protocol': 'SASL_PLAINTEXT',
+        'sasl.mechanism': 'PLAIN',
+        'sasl.jaas.config': `org.apache.kafka.common.security.plain.PlainLoginModule required username="any" password="${token}";`,
+      };
+
 export class Cluster {
   readonly bootstrap: string;
   /** Resolves once the killed logger follows the new leader. */
   readonly killLeader: () => Promise<void>;
+  /** For the program under test. */
+  readonly login: Record<string, string>;
+  /** For the test itself. */
+  readonly adminLogin: Record<string, string>;
+  readonly #adminToken: string;
 
-  private constructor(bootstrap: string, killLeader: () => Promise<void>) {
+  private constructor(bootstrap: string, killLeader: () => Promise<void>, token = '', adminToken = '') {
+    this.login = loginWith(token);
+    this.adminLogin = loginWith(adminToken);
+    this.#adminToken = adminToken;
     this.bootstrap = bootstrap;
     this.killLeader = killLeader;
   }
@@ -47,8 +80,25 @@ export class Cluster {
     return new Cluster(stack.target.bootstrap, () => stack.restartLeader('SIGKILL'));
   }
 
+  /** With the chart's default protections, and the token that docs/how-to/topics.md prescribes for a program. */
+  static async startClosed(
+    t: TestContext,
+    consul: ConsulCluster,
+    { uses, creates }: Needs,
+  ): Promise<Cluster> {
+    if (process.env.KAFKA_REFERENCE) return Cluster.start(t, consul);
+    const token = randomUUID();
+    const onAll = `${token} topics=${[...uses, ...creates].join()}`;
+    const onCreated = `${token} topics=${creates.join()}`;
+    const ownTokens = { 'produce.program': onAll, 'read.program': onAll, 'operate.program': onCreated };
+    const { loggers, tokenOf } = await closedInstall(t, {}, ownTokens);
+    const stack = await KafkaStack.start(t, { consul, ...loggers });
+    return new Cluster(stack.target.bootstrap, () => stack.restartLeader('SIGKILL'), token, tokenOf('admin'));
+  }
+
   async #records(command: string, topic: string, ...rest: string[]): Promise<string> {
-    const options = { environment: { PYTHONPATH: await kafkaForPython() }, timeoutMs: TIMEOUT_MS };
+    const environment = { PYTHONPATH: await kafkaForPython(), DLOG_TOKEN: this.#adminToken };
+    const options = { environment, timeoutMs: TIMEOUT_MS };
     return run(
       await findPython(),
       [sourceOf('records.py'), command, this.bootstrap, topic, ...rest],
@@ -82,6 +132,17 @@ export async function temporaryDirectory(t: TestContext): Promise<string> {
   t.after(() => rm(directory, { recursive: true, force: true, maxRetries: 5 }));
   return directory;
 }
+
+/** Writes the settings of a Java program, and resolves with the path. */
+export async function propertiesFile(t: TestContext, settings: object): Promise<string> {
+  const path = join(await temporaryDirectory(t), 'settings.properties');
+  const lines = Object.entries(settings).map((setting) => `${setting.join('=')}\n`);
+  await writeFile(path, lines);
+  return path;
+}
+
+export const withPrefix = (prefix: string, settings: object): object =>
+  Object.fromEntries(Object.entries(settings).map(([name, value]) => [prefix + name, value]));
 
 const SHOWN_LINES = 30;
 /** Longer than any test waits for its program. */

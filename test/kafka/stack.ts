@@ -4,7 +4,7 @@ import { LogClient } from '../../src/client/index.ts';
 import { isFree, reserve } from '../../src/stack/ports.ts';
 import type { ConsulCluster } from '../support/consul.ts';
 import { LOOPBACK, type LoggerProcess } from '../support/logger-process.ts';
-import { Loggers, type Owner } from '../support/loggers.ts';
+import { Loggers, type LoggersOptions, type Owner } from '../support/loggers.ts';
 import type { Target } from './client.ts';
 import { DroppingProxy } from './proxy.ts';
 
@@ -20,6 +20,7 @@ export interface KafkaStackOptions {
   /** The same, only for their first start. */
   readonly firstMain?: string;
   readonly environment?: Readonly<Record<string, string>>;
+  readonly access?: LoggersOptions['access'];
 }
 
 export class KafkaStack {
@@ -30,9 +31,9 @@ export class KafkaStack {
 
   readonly #client: LogClient;
 
-  private constructor(loggers: Loggers, proxies: readonly DroppingProxy[]) {
+  private constructor(loggers: Loggers, proxies: readonly DroppingProxy[], access: LoggersOptions['access']) {
     this.loggers = loggers;
-    this.#client = new LogClient({ target: loggers.apis });
+    this.#client = new LogClient({ target: loggers.apis, ...access });
     this.proxies = proxies;
     const addresses = loggers.all.map(({ kafka }, at) =>
       proxies.length === 0 ? kafka : `${LOOPBACK}:${proxies[at]?.port}`,
@@ -42,12 +43,13 @@ export class KafkaStack {
 
   static async start(
     owner: Owner,
-    { consul, isProxied = false, main, firstMain, environment }: KafkaStackOptions,
+    { consul, isProxied = false, main, firstMain, environment, access }: KafkaStackOptions,
   ): Promise<KafkaStack> {
     const ports = isProxied ? await proxyPorts() : null;
     const loggers = await Loggers.make(owner, {
       consulUrls: consul.urls,
       kafka: true,
+      access,
       ...(main !== undefined && { main }),
       environment: {
         ...environment,
@@ -62,7 +64,7 @@ export class KafkaStack {
     });
     for (const logger of loggers.all) logger.start(firstMain);
     await loggers.inSync();
-    const stack = new KafkaStack(loggers, proxies);
+    const stack = new KafkaStack(loggers, proxies, access);
     owner.after(() => stack.#client.close());
     return stack;
   }

@@ -1,20 +1,35 @@
 // Kafka Streams. The expected results are those with Kafka's own brokers: see programs.ts.
 import assert from 'node:assert/strict';
-import { writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
-import { test } from 'node:test';
+import { type TestContext, test } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
 import { buildJava, streamsJars } from '../../scripts/tools/index.ts';
 import { sharedConsul } from '../support/consul.ts';
 import { eventually } from '../support/eventually.ts';
-import { Cluster, sourceOf, startJava, temporaryDirectory } from './programs.ts';
+import {
+  Cluster,
+  propertiesFile,
+  sourceOf,
+  startJava,
+  temporaryDirectory,
+  topicsCreatedBy,
+} from './programs.ts';
 import { tool } from './tool.ts';
 
 const HOUR_MS = 3_600_000;
 const consul = sharedConsul();
 
 test('Kafka Streams', async (t) => {
-  const cluster = await Cluster.start(t, consul());
+  const [internal] = await topicsCreatedBy('Kafka Streams');
+  const cluster = await Cluster.startClosed(t, consul(), {
+    uses: ['streams-plaintext-input', 'streams-wordcount-output', 'clicks', 'clicks-per-hour'],
+    creates: ['streams-wordcount', 'hourly-count'].map((id) => internal.replace('APPLICATION_ID', id)),
+  });
+  const settingsFile = async (part: TestContext) =>
+    propertiesFile(part, {
+      'bootstrap.servers': cluster.bootstrap,
+      'state.dir': await temporaryDirectory(part),
+      ...cluster.login,
+    });
 
   await t.test(
     "WordCount counts as Streams' quick start shows, through a kill of the leader",
@@ -32,19 +47,18 @@ test('Kafka Streams', async (t) => {
         '--create',
         '--bootstrap-server',
         cluster.bootstrap,
+        '--command-config',
+        await propertiesFile(part, cluster.adminLogin),
         '--topic',
         output,
         ...compacted,
       ]);
       await cluster.create('streams-plaintext-input', 1);
-      const directory = await temporaryDirectory(part);
-      const settings = join(directory, 'streams.properties');
-      await writeFile(settings, `bootstrap.servers=${cluster.bootstrap}\nstate.dir=${directory}\n`);
       await startJava(
         part,
         `${await streamsJars()}/*`,
         'org.apache.kafka.streams.examples.wordcount.WordCountDemo',
-        settings,
+        await settingsFile(part),
       );
       const countsAfter = async (value: string, total: number): Promise<string> => {
         await cluster.write('streams-plaintext-input', [{ value }]);
@@ -66,8 +80,7 @@ test('Kafka Streams', async (t) => {
     "a windowed count goes by the producers' time, through a kill and the loss of its state",
     async (part) => {
       const classPath = await buildJava(sourceOf('HourlyCount.java'), await streamsJars());
-      const start = async () =>
-        startJava(part, classPath, 'HourlyCount', cluster.bootstrap, await temporaryDirectory(part));
+      const start = async () => startJava(part, classPath, 'HourlyCount', await settingsFile(part));
       const firstHour = Math.floor(Date.now() / HOUR_MS) - 5;
       const click = (...clicks: [page: string, hour: number][]) =>
         cluster.write(
@@ -87,6 +100,7 @@ test('Kafka Streams', async (t) => {
           return isDeepStrictEqual(Object.fromEntries(counts), expected);
         });
       await cluster.create('clicks', 3);
+      await cluster.create('clicks-per-hour', 1);
       const { running } = await start();
       await click(['a', 0], ['a', 1], ['a', 2], ['b', 0], ['b', 0]);
       await counted({ a0: 1, a1: 1, a2: 1, b0: 2 });

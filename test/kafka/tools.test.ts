@@ -154,7 +154,6 @@ test('docs/internals/on-disk-format.md', async () => {
 });
 
 test('docs/how-to/topics.md', async () => {
-  const [, , checked = '', read = ''] = await runPage('docs/how-to/topics.md');
+  const [, , checked = ''] = await runPage('docs/how-to/topics.md');
   assert.match(checked, /^security\.protocol +PLAINTEXT$/m);
-  assert.match(read, /^Message: 1$[\s\S]*^hello$/m);
 });

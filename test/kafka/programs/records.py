@@ -3,9 +3,12 @@
 records.py create BOOTSTRAP TOPIC PARTITIONS SETTINGS
 records.py write BOOTSTRAP TOPIC RECORDS    a JSON list of {key, value, timestamp}; only the value is required
 records.py read BOOTSTRAP TOPIC             prints such a list, with `isCreateTime`; empty if there is no such topic
+
+It logs in with DLOG_TOKEN, if that is set.
 """
 
 import json
+import os
 import sys
 
 from confluent_kafka import OFFSET_BEGINNING, TIMESTAMP_CREATE_TIME, Consumer, Producer, TopicPartition
@@ -13,6 +16,8 @@ from confluent_kafka.admin import AdminClient, NewTopic
 
 command, bootstrap, topic = sys.argv[1:4]
 settings = {"bootstrap.servers": bootstrap, "log_level": 0}
+if token := os.environ.get("DLOG_TOKEN"):
+    settings |= {"security.protocol": "SASL_PLAINTEXT", "sasl.mechanism": "PLAIN", "sasl.username": "test", "sasl.password": token}
 
 
 def create(partitions: str, config: str) -> None:
