@@ -7,6 +7,7 @@ import { LogClient } from '../../src/client/index.ts';
 import { requestsOf, send } from '../bench/pods/requests.ts';
 import { Workload } from '../bench/pods/workload.ts';
 import { runCli } from '../support/cli.ts';
+import { closedInstall } from '../support/closed-install.ts';
 import { sharedConsul } from '../support/consul.ts';
 import { Loggers } from '../support/loggers.ts';
 import { BUCKET, S3Server } from '../support/s3-server.ts';
@@ -28,6 +29,7 @@ const releases: { loggers: Loggers; url: string }[] = [];
 const searched = [];
 let s3: S3Server;
 let spark: Python;
+let closed: Awaited<ReturnType<typeof closedInstall>>;
 
 const sorted = (rows): string[] => rows.map((row) => JSON.stringify(row)).sort();
 
@@ -71,6 +73,7 @@ before(async () => {
   await Promise.all([sparkSource(), sparkConnectors(), duckdbForPython()]);
   s3 = await S3Server.start();
   owner.after(() => s3.close());
+  closed = await closedInstall(owner, { collector: { enabled: true } });
   // The second release stores OTLP's JSON form.
   for (const format of ['line', 'json']) {
     const url = s3.newUrl();
@@ -79,6 +82,7 @@ before(async () => {
       consulUrls: consul().urls,
       count: 1,
       kafka: true,
+      access: closed.loggers.access,
       environment,
     });
     const [api] = loggers.apis;
@@ -101,9 +105,14 @@ after(async () => {
   for (const end of ends) await end();
 });
 
-test("Spark reads the lines through Kafka's port", async () => {
+test("Spark reads the lines through Kafka's port, with a token that only reads pod logs", async () => {
   const [{ loggers }] = releases;
-  const recipe = recipeWith('format("kafka")').replace(/[\w.-]+:9092/, loggers.all[0].kafka);
+  const [logger] = loggers.all;
+  await logger.terminate();
+  logger.start(undefined, { DLOG_API_TOKENS_DIR: closed.loggers.environment.DLOG_API_TOKENS_DIR });
+  await loggers.inSync();
+  await spark(`import os; os.environ["DLOG_TOKEN"] = "${closed.tokenOf('grafana')}"`);
+  const recipe = recipeWith('format("kafka")').replace(/[\w.-]+:9092/, logger.kafka);
   const expected = lines
     .filter(({ cluster }) => cluster === loggers.cluster)
     .map(({ pod: { namespace, name, attributes }, text }) => [

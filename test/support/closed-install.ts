@@ -19,7 +19,7 @@ export async function closedInstall(
 ) {
   const objects = await render({ namespace: NAMESPACE, values });
   const configured = (key: string): string =>
-    objects.find(({ kind, data }) => kind === 'ConfigMap' && key in data).data[key];
+    objects.find(({ kind, data }) => kind === 'ConfigMap' && data?.[key] !== undefined).data[key];
   const secrets = await secretsOf(jobOf(objects, NAMESPACE).plan);
   const generated = (name: string) => secrets.get(`${NAMESPACE}/distributed-logger-generated-${name}`);
   const tokenOf = (holder: string): string => generated(`${holder}-token`).token;
