@@ -157,16 +157,16 @@ export const SUITES: Readonly<Record<string, Suite>> = {
     setup: 'test/support/prepare.ts',
     nodeOptions: ROOMY_HEAP,
     short: {
-      about: 'mixed-version clusters, the reference pages against a running logger, and full volumes',
-      minutes: 2,
+      about: 'mixed-version clusters, the manual against a running logger, and full volumes',
+      minutes: 3,
       tools: ['kcat', 'pip'],
-      files: 'test/integration/{upgrade/*,logger/references,logger/full-volume}.test.ts',
+      files: 'test/integration/{upgrade/*,logger/references,logger/full-volume,stack/closed-pages}.test.ts',
     },
   },
   kafka: {
     whole: {
       about:
-        'eight Kafka clients, Streams, Connect, Spring Boot, rsyslog, and the tests of franz-go and kafka-python',
+        'eight Kafka clients, Streams, Connect, MirrorMaker, Spring Boot, rsyslog, and the tests of franz-go and kafka-python',
       tier: 'release',
       lane: 'local',
       minutes: 30,

@@ -71,7 +71,7 @@ const shellBlocks = (text: string): string[] =>
     .filter((block) => !SKIPPED.test(block));
 
 /** A directory that looks like the repository, in which commands may create files. */
-async function checkout(owner: Owner): Promise<string> {
+export async function checkout(owner: Owner): Promise<string> {
   const directory = await mkdtemp(join(tmpdir(), 'distributed-logger-page-'));
   owner.after(() => rm(directory, { recursive: true, force: true }));
   for (const name of LINKED) await symlink(join(ROOT, name), join(directory, name));
@@ -101,7 +101,7 @@ async function basePort(): Promise<number> {
 }
 
 /** Resolves with the output when the commands have succeeded, or when the owner ends them. */
-async function startShell(
+export async function startShell(
   owner: Owner,
   commands: string,
   cwd: string,
