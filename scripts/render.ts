@@ -14,6 +14,8 @@ const chart = 'charts/distributed-logger';
 export const baseDirectory = 'k8s/base';
 export const dashboardFile = `${chart}/files/dashboard.json`;
 const monitoringFiles = 'k8s/monitoring/files';
+/** Otherwise, Helm takes the namespace of the kubeconfig's context. */
+const TEMPLATE = ['template', 'distributed-logger', chart, '--namespace', 'default'];
 export const readmeFile = `${chart}/README.md`;
 
 /** The chart's files that repeat the version in Chart.yaml, and their content. templates/_version.tpl has the reasons. */
@@ -32,7 +34,7 @@ export async function renderVersion(): Promise<Map<string, string>> {
 /** Every file of the kustomize base and its content. Paths are relative to the base. */
 export async function renderBase(): Promise<Map<string, string>> {
   // Only Helm runs the chart's test. No namespace, because the overlay sets it.
-  const output = await run(await findHelm(), ['template', 'distributed-logger', chart, '--skip-tests']);
+  const output = await run(await findHelm(), [...TEMPLATE, '--skip-tests']);
   const files = new Map<string, string>();
   for (const document of output.split(/^---\n/m).filter((text) => text.trim() !== '')) {
     const [, path] = /^# Source: distributed-logger\/templates\/(.+)$/m.exec(document) ?? [];
@@ -100,14 +102,7 @@ export const renderDashboard = (): string => `${JSON.stringify(dashboardOf(ROWS,
 export async function renderAlerts(parameters: readonly string[] = []): Promise<string> {
   const only = ['--show-only', 'templates/monitoring/prometheusrule.yaml'];
   const on = ['--set', 'monitoring.rules.enabled=true'];
-  const text = await run(await findHelm(), [
-    'template',
-    'distributed-logger',
-    chart,
-    ...on,
-    ...only,
-    ...parameters,
-  ]);
+  const text = await run(await findHelm(), [...TEMPLATE, ...on, ...only, ...parameters]);
   const { spec } = parse(text) as { spec: object };
   return stringify(spec, { lineWidth: 0 });
 }
