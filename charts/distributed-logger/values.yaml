@@ -183,7 +183,7 @@ bucket:
   restoreFrom: ""
 
 export:
-  # S3 prefix of a Parquet table, to which a CronJob exports the records in the bucket (see docs/how-to/scale-out.md). Several releases can share one table. Anyone who can read this prefix can read all exported topics. Empty: no export.
+  # S3 prefix of a Parquet table, to which a CronJob exports the records in the bucket (see docs/reference/export.md). Several releases can share one table. Anyone who can read this prefix can read all exported topics. Empty: no export.
   url: ""
   # Schedule of the export CronJob. Each run adds at least one file for each partition that has new records.
   schedule: 17 * * * *

@@ -5,6 +5,7 @@ import { test } from 'node:test';
 import { parse } from 'yaml';
 import { entryOf } from '../../src/search/fields/parse.ts';
 import { startApi } from '../support/api.ts';
+import { blocksOf } from '../support/connect-guide.ts';
 import { conformityProblems, manifests } from '../support/tools.ts';
 
 const HERE_DOCUMENT = /^ *kubectl apply --filename - <<'YAML'\n([\s\S]*?)\n *YAML$/gm;
@@ -16,10 +17,10 @@ test('manifests in the documents are valid', async () => {
     [...readFileSync(page, 'utf8').matchAll(HERE_DOCUMENT)].map(([, text]) => text as string),
   );
   assert.ok(texts.length >= 2);
-  const objects = [...texts, readFileSync('docs/how-to/shippers/fluent-bit-daemonset.yaml', 'utf8')]
+  const objects = [...texts, blocksOf('Fluent Bit')[1]]
     .flatMap(manifests)
     .filter(({ apiVersion }) => !FOREIGN.test(apiVersion));
-  assert.deepEqual(objects.map(({ kind }) => kind).sort(), ['DaemonSet', 'PersistentVolumeClaim', 'Pod']);
+  assert.deepEqual(objects.map(({ kind }) => kind).sort(), ['PersistentVolumeClaim', 'Pod', 'Secret']);
   assert.deepEqual(
     await conformityProblems(objects.map((object) => JSON.stringify(object)).join('\n---\n')),
     [],
@@ -36,7 +37,7 @@ const SENT = JSON.stringify({
 });
 
 test("Fluent Bit's route takes a wrapped line, and a search sees through the wrapping", async (t) => {
-  const { pipeline } = parse(readFileSync('docs/how-to/shippers/fluent-bit.yaml', 'utf8'));
+  const { pipeline } = parse(blocksOf('Fluent Bit', { '/topics/orders': '' })[0]);
   const [input] = pipeline.inputs;
   const [output] = pipeline.outputs;
   assert.deepEqual(

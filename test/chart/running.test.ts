@@ -17,6 +17,7 @@ import { jobOf } from './secrets-job.ts';
 
 const RELEASE = 'demo';
 const NAME = 'demo-distributed-logger';
+const EXTERNAL = { apiVersion: 'operator.test/v1', kind: 'ExternalSecret', metadata: { name: 'registry' } };
 
 /**
  * The part of the Kubernetes API that Helm reads: the resource types of `known`, and objects by type and
@@ -73,7 +74,7 @@ describe('an upgrade of a running release', () => {
   before(async () => {
     const collected = await render({ values: { collector: { enabled: true } } });
     const others = ['Pod', 'Secret'].map((kind) => ({ apiVersion: 'v1', kind, metadata: { name: 'any' } }));
-    const known = [...collected, ...others];
+    const known = [...collected, ...others, EXTERNAL];
     server.route('GET', '*', ({ url }) => {
       const found = answer(url.pathname, known, running);
       return found && [200, found];
@@ -314,6 +315,32 @@ describe('an upgrade of a running release', () => {
     await assertUpgrade(OPEN_API, null);
     await install(OPEN_API);
     await assertUpgrade({}, null);
+  });
+
+  it("creates an operator's object before the Job only while it and the pull Secret are missing", async () => {
+    const values = JSON.stringify({ imagePullSecrets: [{ name: 'pull' }], extraObjects: [EXTERNAL] });
+    await writeFile(join(directory, 'values.json'), values);
+    const hooksWith = async (existing, ...flags) => {
+      running = existing;
+      const args = [
+        'template',
+        RELEASE,
+        chartDirectory,
+        '--values',
+        join(directory, 'values.json'),
+        ...flags,
+      ];
+      const objects = manifests(await runHelm(args, { KUBECONFIG: join(directory, 'config') }));
+      return objects
+        .filter(({ kind }) => kind === EXTERNAL.kind)
+        .map(({ metadata }) => metadata.annotations?.['helm.sh/hook']);
+    };
+    const live = ['--dry-run=server', '--is-upgrade', '--disable-openapi-validation'];
+    const secret = { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'pull' } };
+    assert.deepEqual(await hooksWith([], ...live), [undefined, 'pre-install,pre-upgrade']);
+    for (const existing of [EXTERNAL, secret])
+      assert.deepEqual(await hooksWith([existing], ...live), [undefined]);
+    assert.deepEqual(await hooksWith([]), [undefined]);
   });
 
   describe('without a generated Secret', () => {

@@ -6,7 +6,7 @@ import { S3Server } from '../support/s3-server.ts';
 import { DAY_MS, exportedLog, TABLE } from '../unit/export/table.ts';
 import { startDuckdb } from './python.ts';
 
-const PAGE = readFileSync(new URL('../../docs/how-to/scale-out.md', import.meta.url), 'utf8');
+const PAGE = readFileSync(new URL('../../docs/reference/export.md', import.meta.url), 'utf8');
 const [VIEW] = /^CREATE VIEW .*/m.exec(PAGE);
 const HOURS = ['a', 'b', 'c'];
 

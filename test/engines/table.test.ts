@@ -13,7 +13,7 @@ import { Loggers } from '../support/loggers.ts';
 import { BUCKET, S3Server } from '../support/s3-server.ts';
 import { type Python, startDuckdb, startSpark } from './python.ts';
 
-const PAGE = readFileSync(new URL('../../docs/how-to/scale-out.md', import.meta.url), 'utf8');
+const PAGE = readFileSync(new URL('../../docs/reference/export.md', import.meta.url), 'utf8');
 const recipeWith = (text: string): string =>
   PAGE.split(/^```\w*\n/m)
     .find((block) => block.includes(text))

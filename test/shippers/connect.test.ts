@@ -1,8 +1,8 @@
-// The six examples of docs/how-to/connect.md, against a follower that needs a token with the rights of app-token.
+// The six examples of docs/how-to/connect.md, against a follower with the chart's default protections.
 // test/e2e/connect.test.ts runs the guide's steps on Kubernetes.
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
-import { mkdir, readFile, symlink, writeFile } from 'node:fs/promises';
+import { readFile, symlink, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { test } from 'node:test';
 import { promisify } from 'node:util';
@@ -10,48 +10,30 @@ import { parse } from 'yaml';
 import { openTelemetryForNode } from '../../scripts/tools/index.ts';
 import { LogClient } from '../../src/client/index.ts';
 import { send } from '../support/api.ts';
+import { closedInstall } from '../support/closed-install.ts';
 import { blocksOf, TOKEN_PATH } from '../support/connect-guide.ts';
 import { sharedConsul } from '../support/consul.ts';
 import { eventually } from '../support/eventually.ts';
 import { Loggers } from '../support/loggers.ts';
 import { directoryOf } from './shipping.ts';
 
-const [APP, ADMIN] = ['app', 'admin'].map((name) => name.padEnd(32, 'x'));
 const HOST = 'distributed-logger.logs.svc';
 const consul = sharedConsul();
 
 async function startLoggers(t) {
-  const directory = await directoryOf(t);
-  await mkdir(join(directory, 'tokens'));
-  for (const role of ['produce', 'read'])
-    await writeFile(join(directory, 'tokens', role), `${APP} topics=orders\n${ADMIN}`);
-  await writeFile(
-    join(directory, 'topics.json'),
-    JSON.stringify(parse(blocksOf('Declare the topic')[0]).logger.topics),
-  );
-  const loggers = await Loggers.start(t, {
-    consulUrls: consul().urls,
-    kafka: true,
-    access: { token: ADMIN },
-    environment: {
-      DLOG_API_TOKENS_DIR: join(directory, 'tokens'),
-      DLOG_TOPICS_FILE: join(directory, 'topics.json'),
-    },
-  });
+  const closed = await closedInstall(t, parse(blocksOf('Declare the topic')[0]));
+  const loggers = await Loggers.start(t, { consulUrls: consul().urls, kafka: true, ...closed.loggers });
   const [follower] = loggers.others(await loggers.inSync());
-  const client = new LogClient({ target: loggers.apis, token: APP, topic: 'orders' });
+  const client = new LogClient({ target: follower.api, topic: 'orders', tokenFile: closed.appTokenFile });
   t.after(() => client.close());
-  await eventually(
-    'the topic exists',
-    async () =>
-      (await send(`${follower.api}/api/v1/topics/orders`, { headers: { authorization: `Bearer ${APP}` } }))
-        .status === 200,
+  await eventually('the topic exists', async () =>
+    (await client.topics()).some(({ name }) => name === 'orders'),
   );
-  return { follower, client };
+  return { follower, client, tokenFile: closed.appTokenFile };
 }
 
 test('each example of the guide stores its record once', async (t) => {
-  const { follower, client } = await startLoggers(t);
+  const { follower, client, tokenFile } = await startLoggers(t);
   const cwd = await directoryOf(t);
   const run = async (program, ...args) =>
     (await promisify(execFile)(program, args, { cwd, timeout: 120_000 })).stdout;
@@ -63,12 +45,11 @@ test('each example of the guide stores its record once', async (t) => {
     join(await openTelemetryForNode(), 'node_modules/@opentelemetry'),
     join(cwd, 'node_modules/@opentelemetry'),
   );
-  await writeFile(join(cwd, 'token'), APP);
   const exampleOf = (heading) =>
     blocksOf(heading, {
       [`http://${HOST}:8080`]: follower.api,
       [`${HOST}:9092`]: follower.kafka,
-      [TOKEN_PATH]: join(cwd, 'token'),
+      [TOKEN_PATH]: tokenFile,
     })[0];
   const stored = async () =>
     (await client.read({ offset: 0, linearizable: true })).records.map(({ value }) => value);

@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { LogClient, Producer } from '../../../src/client/index.ts';
 import { closedInstall } from '../../support/closed-install.ts';
+import { TOKEN_PATH } from '../../support/connect-guide.ts';
 import { sharedConsul } from '../../support/consul.ts';
 import { eventually } from '../../support/eventually.ts';
 import { Loggers } from '../../support/loggers.ts';
@@ -76,6 +77,7 @@ async function startReader(t: TestContext): Promise<(commands: string) => Promis
       .replaceAll(new RegExp(`${HOST}:808\\d`, 'g'), new URL(api).host)
       .replaceAll(new RegExp(`${HOST}:9092`, 'g'), kafka)
       .replaceAll(' /tmp/', ` ${directory}/`)
+      .replaceAll(TOKEN_PATH, closed.appTokenFile)
       // The reader confirms on a terminal.
       .replaceAll('dlog topics trim ', '$&--yes ')
       // An event stream has no end.

@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { parse } from 'yaml';
+import { blocksOf } from '../../support/connect-guide.ts';
 
 type Options = Readonly<Record<string, unknown>>;
 
@@ -23,7 +24,7 @@ function assertKnown(options: Options, documented: string): void {
 const BATCH_MAX_BYTES = 2 * 1024 * 1024;
 
 test('Fluent Bit over HTTP does not triple its chunks by escapes', () =>
-  assert.equal(read('fluent-bit.yaml').service['json.escape_unicode'], 'off'));
+  assert.equal(parse(blocksOf('Fluent Bit')[0]).service['json.escape_unicode'], 'off'));
 
 test('OpenTelemetry Collector', () => {
   const { extensions, receivers, exporters, service } = read('otel-collector.yaml');
