@@ -1,6 +1,6 @@
 // Forwards a request to the leader instead of redirecting it. Most HTTP clients drop their token when they follow a redirect to another host,
 // and the leader would respond with a final 401. The leader checks the token again, and audits the request.
-import type { IncomingMessage, ServerResponse } from 'node:http';
+import type { ServerResponse } from 'node:http';
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import { BATCH_TYPE, FOLLOWS_REDIRECTS } from '../../contract/index.ts';
 import { LoggerError } from '../../errors.ts';
@@ -28,15 +28,20 @@ function asksForForwarding({ query, routeOptions }: FastifyRequest): boolean {
 
 /** Decides for a request that only the leader can answer. */
 export function wantsForwarding(request: FastifyRequest): boolean {
-  const { headers, raw } = request;
+  const { headers } = request;
   if (FORWARDED in headers) return false;
   if (asksForForwarding(request)) return true;
-  return isAdmitted(request) && headers[FOLLOWS_REDIRECTS] !== 'true' && !isFormerClient(raw);
+  return isAdmitted(request) && headers[FOLLOWS_REDIRECTS] !== 'true' && !isFormerClient(request);
 }
 
-/** The producer of 0.12.0 must find the leader to pipeline its appends, but does not send `FOLLOWS_REDIRECTS`. */
-const isFormerClient = ({ headers, rawHeaders }: IncomingMessage): boolean =>
-  headers['content-type'] === BATCH_TYPE && headers['user-agent'] === undefined && rawHeaders[0] === 'host';
+/**
+ * The client of 0.12.0 needs the redirect to find the leader, but does not send `FOLLOWS_REDIRECTS`. It looks like any other user of
+ * undici, with no user agent and `host` in lower case, except that it appends only binary batches.
+ */
+function isFormerClient({ headers, raw, method, routeOptions }: FastifyRequest): boolean {
+  if (headers['user-agent'] !== undefined || raw.rawHeaders[0] !== 'host') return false;
+  return !isAppend(method, routeOptions.url) || headers['content-type'] === BATCH_TYPE;
+}
 
 /** Sends the leader's response to the client. Rejects only before a response has begun. */
 export async function forwardToLeader(

@@ -88,7 +88,7 @@ test('our client keeps the redirect, and so does a logger that needs no tokens',
   assert.equal((await send(`${unguarded.url}/api/v1/members?forward=true`, { headers })).status, 307);
 });
 
-test("undici's requests are forwarded, except the batches of the former client", async (t) => {
+test("undici's appends are forwarded, but the former client keeps the redirect", async (t) => {
   const { leader, follower } = await pair(t);
   const statusOf = async (type: string) => {
     const sent = { method: 'POST', headers: { ...headers, 'content-type': type }, body: 'a', reset: true };
@@ -98,6 +98,9 @@ test("undici's requests are forwarded, except the batches of the former client",
   };
   assert.deepEqual([await statusOf('text/plain'), await statusOf(BATCH_TYPE)], [200, 307]);
   assert.deepEqual(await leader.logger.values(), ['a']);
+  const { statusCode, body } = await request(`${follower.url}/api/v1/groups`, { headers, reset: true });
+  await body.dump();
+  assert.equal(statusCode, 307);
 });
 
 test('only the leader audits a forwarded request, with the caller and its address', async (t) => {
