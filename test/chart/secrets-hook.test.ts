@@ -89,7 +89,8 @@ describe('the Job’s copies of extraObjects', () => {
     assert.equal(copy.value, 1_000_000_000);
     assert.equal(copy.globalDefault, undefined);
     assert.equal(get(objects, 'StatefulSet', NAME).spec.template.spec.priorityClassName, 'ours');
-    const other = await rendered(values, 'other');
+    const other = await rendered(values, 'system-logs');
+    assert.doesNotMatch(other.pod.spec.priorityClassName, /^system-/);
     assert.equal(find(other.objects, 'PriorityClass', copy.metadata.name), undefined);
   });
 

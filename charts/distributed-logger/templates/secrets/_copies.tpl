@@ -12,8 +12,8 @@ pod to name them. Takes (list $ <the pod's settings>).
 {{- $kind := toString $object.kind -}}
 {{- $reference := dict "name" $original.name -}}
 {{- $metadata := include "distributed-logger.secretsHook" (list $root -2) | fromYaml -}}
-{{- /* A PriorityClass has no namespace, so the name keeps releases apart. */ -}}
-{{- $_ := set $metadata "name" (printf "%s.%s-%d" $root.Release.Namespace $metadata.name $index) -}}
+{{- /* A PriorityClass has no namespace, so the name keeps releases apart. It must not begin with system-, which Kubernetes reserves. */ -}}
+{{- $_ := set $metadata "name" (printf "copy.%s.%s-%d" $root.Release.Namespace $metadata.name $index) -}}
 {{- $isLocal := eq ($original.namespace | default $root.Release.Namespace | toString) $root.Release.Namespace -}}
 {{- $isPullSecret := and (eq $kind "Secret") $isLocal (has $reference ($pod.imagePullSecrets | default list)) -}}
 {{- $isPriorityClass := and (eq $kind "PriorityClass") $pod.priorityClassName (deepEqual $original.name $pod.priorityClassName) -}}
