@@ -6,6 +6,9 @@ export const CURRENT_MS = 40_000;
 /** Ends the header Dlog-Sender in a heartbeat of the local pod for Events. A remote one sends its list of nodes instead. */
 export const WATCHER_HEARTBEAT = '/events/heartbeat';
 
+/** Begins the header Dlog-Sender in a heartbeat or a list of nodes, while all watches of the watcher work. A watcher of 0.12.0 never sends it. */
+export const WATCHING = 'watching:';
+
 export interface Unheard {
   /** The collector of a node, those of all nodes if their names are unknown, or the pod that collects Events. */
   readonly of: { readonly node: string } | 'nodes' | 'events';

@@ -1,7 +1,7 @@
 // Tells the central install which nodes of this remote cluster have a collector pod, so that it can report those that send nothing.
 // The list is also this pod's heartbeat. The loggers list their own cluster's nodes themselves, and get only the heartbeat.
 import type { V1Pod } from '@kubernetes/client-node';
-import { WATCHER_HEARTBEAT } from '../contract/collectors.ts';
+import { WATCHER_HEARTBEAT, WATCHING } from '../contract/collectors.ts';
 import { remoteTopicOf } from '../contract/rbac.ts';
 import type { News } from '../kubernetes/index.ts';
 import { REMOTE_NODES_MAX } from '../limits.ts';
@@ -44,7 +44,7 @@ export class CollectedNodes {
   }
 
   /** Makes one attempt, since the next list follows soon. */
-  async send(): Promise<void> {
+  async send(isWatching: boolean): Promise<void> {
     const { topics, clusterName } = this.#settings;
     const isRemote = topics[0].name === remoteTopicOf(clusterName);
     const nodes = [...new Set(Array.from(isRemote ? this.#pods.values() : [], ({ node }) => node))]
@@ -56,9 +56,10 @@ export class CollectedNodes {
       return { resource, attributes: [], seconds: 0, nanos: 0, text: '' };
     });
     const [request] = encodeRequests(entries, Date.now());
+    const name = (isWatching ? WATCHING : '') + clusterName;
     const address = isRemote
-      ? { topic: topics[0].header, sender: `${clusterName}/events`, query: '?nodes=true' }
-      : { topic: topics[0].header, sender: clusterName + WATCHER_HEARTBEAT };
+      ? { topic: topics[0].header, sender: `${name}/events`, query: '?nodes=true' }
+      : { topic: topics[0].header, sender: name + WATCHER_HEARTBEAT };
     if (request) await this.#sender.sendOnce(address, request);
   }
 

@@ -1,0 +1,143 @@
+// Reduces pods and their owners to what the rules need. No text of a spec is kept, since it may hold secrets.
+import type { V1ContainerStatus, V1DaemonSet, V1Deployment, V1Job, V1Pod } from '@kubernetes/client-node';
+
+/** What went wrong, in Kubernetes' words. If it has `run`, the last lines of that run of the container may say more. */
+export interface Reason {
+  readonly problem: string;
+  readonly message: string;
+  readonly container?: string;
+  readonly run?: number;
+  /** When that run ended. */
+  readonly timeMs?: number;
+}
+
+export interface Crash extends Reason {
+  readonly timeMs: number;
+  /** When the run before it ended, at the latest. */
+  readonly earlierMs?: number | undefined;
+  readonly isOutOfMemory?: boolean;
+  /** The kubelet has killed the container for a failed probe. */
+  readonly isKill?: true;
+}
+
+export interface PodFacts {
+  /** `idle` is neither ready nor expected to be. A `leaving` pod is marked for deletion, and its controller waits for that. */
+  readonly state: 'ready' | 'lacking' | 'leaving' | 'idle';
+  readonly sinceMs: number;
+  readonly restarts: number;
+  readonly reason?: Reason;
+}
+
+export interface OwnerFacts {
+  readonly wanted: number;
+  /** Why its controller cannot create a pod. */
+  readonly refusal?: string | undefined;
+  /** How a Job has ended. */
+  readonly outcome?: { readonly timeMs: number; readonly failure: string | undefined };
+}
+
+export type Owner = V1Deployment & V1DaemonSet & V1Job;
+
+/** A watch gives times as text, whatever the package's types say. */
+const msOf = (time: Date | string | undefined): number => new Date(time ?? 0).getTime();
+const joined = (...parts: (string | undefined)[]): string => parts.filter(Boolean).join(': ');
+/** These controllers replace a pod as soon as it is marked for deletion. */
+const REPLACING_KINDS: readonly unknown[] = [undefined, 'ReplicaSet', 'ReplicationController', 'Job'];
+/** Of a run that was lost with its node. */
+const LOST_REASONS: readonly unknown[] = ['Unknown', 'ContainerStatusUnknown'];
+const SIGTERM_CODE = 143;
+
+const containersOf = ({ status }: V1Pod): V1ContainerStatus[] => [
+  ...(status?.initContainerStatuses ?? []),
+  ...(status?.containerStatuses ?? []),
+];
+
+function reasonOf(pod: V1Pod): Reason {
+  const messageOf = (type: string): string | undefined =>
+    pod.status?.conditions?.find((one) => one.type === type)?.message;
+  if (!pod.spec?.nodeName)
+    return { problem: 'cannot be scheduled', message: messageOf('PodScheduled') ?? 'The pod has no node' };
+  const inits = pod.status?.initContainerStatuses ?? [];
+  const first = containersOf(pod).find(
+    (one) => !one.ready && !(inits.includes(one) && one.state?.terminated?.exitCode === 0),
+  );
+  if (first === undefined)
+    return {
+      problem: 'is not ready',
+      message: messageOf('Ready') ?? `Node ${pod.spec.nodeName} does not report`,
+    };
+  const { name: container, restartCount: run, state: { waiting, running } = {} } = first;
+  if (running)
+    return { problem: 'is not ready', message: `Container ${container} is not ready`, container, run };
+  if (waiting && waiting.reason !== 'CrashLoopBackOff')
+    return { problem: 'cannot start', message: joined(waiting.reason, waiting.message), container };
+  return {
+    problem: 'keeps restarting',
+    message: `Container ${container} waits for its restart`,
+    container,
+    run,
+  };
+}
+
+export function podFactsOf(pod: V1Pod): PodFacts {
+  const { metadata = {}, spec, status } = pod;
+  const ready = status?.conditions?.find(({ type }) => type === 'Ready');
+  const restarts = containersOf(pod).reduce((sum, one) => sum + one.restartCount, 0);
+  const facts = { sinceMs: msOf(ready?.lastTransitionTime ?? metadata.creationTimestamp), restarts };
+  const completes = (spec?.restartPolicy ?? 'Always') !== 'Always';
+  const hasEnded = status?.phase === 'Succeeded' || status?.phase === 'Failed';
+  if (metadata.deletionTimestamp) {
+    const kind = metadata.ownerReferences?.find(({ controller }) => controller)?.kind;
+    if (REPLACING_KINDS.includes(kind) || completes) return { ...facts, state: 'idle' };
+    const message = `The pod is marked for deletion, but node ${spec?.nodeName} or a finalizer keeps it`;
+    // The timestamp is the end of the grace period. A pod that was ready until it was marked may take that long.
+    const overdueMs = msOf(metadata.deletionTimestamp);
+    const markedMs = overdueMs - 1000 * (metadata.deletionGracePeriodSeconds ?? 0);
+    const sinceMs = ready?.status === 'False' && facts.sinceMs < markedMs ? facts.sinceMs : overdueMs;
+    return { restarts, sinceMs, state: 'leaving', reason: { problem: 'is not ready', message } };
+  }
+  if (hasEnded) return { ...facts, state: 'idle' };
+  // A pod that runs to completion serves nobody, so it works once it has started. A gate holds a pod back on purpose.
+  const works = ready?.status === 'True' || (completes && status?.phase === 'Running');
+  if (works || spec?.schedulingGates?.length) return { ...facts, state: 'ready' };
+  return { ...facts, state: 'lacking', reason: reasonOf(pod) };
+}
+
+/** The eviction or the failed runs that the pod's status shows. Programs answer the SIGTERM of a deletion with any code. */
+export function crashesOf(pod: V1Pod): Crash[] {
+  const { reason, message = '', conditions } = pod.status ?? {};
+  const endMs = msOf(conditions?.find(({ type }) => type === 'Ready')?.lastTransitionTime);
+  if (reason === 'Evicted') return [{ problem: 'was evicted', message, timeMs: endMs }];
+  if (pod.metadata?.deletionTimestamp) return [];
+  return containersOf(pod).flatMap(({ name: container, restartCount, state, lastState }) => {
+    const { exitCode, reason, message, startedAt, finishedAt } =
+      state?.terminated ?? lastState?.terminated ?? {};
+    const isOutOfMemory = reason === 'OOMKilled';
+    if (!isOutOfMemory && (!exitCode || exitCode === SIGTERM_CODE || LOST_REASONS.includes(reason)))
+      return [];
+    // The count rises when the next run begins.
+    const run = restartCount - (state?.running ? 1 : 0);
+    const problem = isOutOfMemory ? 'ran out of memory' : `exited with code ${exitCode}`;
+    const times = { timeMs: msOf(finishedAt), earlierMs: run > 0 ? msOf(startedAt) : undefined };
+    // After an ordinary exit, the message is the program's own text. A record would repeat that after an erasure.
+    const text = joined(
+      `Container ${container} ${problem}`,
+      isOutOfMemory || reason === 'Error' ? undefined : message,
+    );
+    return { problem, message: text, container, isOutOfMemory, ...times, ...(!isOutOfMemory && { run }) };
+  });
+}
+
+export function ownerFactsOf(kind: string, { metadata, spec, status }: Owner): OwnerFacts {
+  const condition = (type: string) =>
+    status?.conditions?.find((one) => one.type === type && one.status === 'True');
+  if (metadata?.deletionTimestamp) return { wanted: 0 };
+  if (kind === 'DaemonSet') return { wanted: status?.desiredNumberScheduled ?? 0 };
+  if (kind !== 'Job') return { wanted: spec?.replicas ?? 1, refusal: condition('ReplicaFailure')?.message };
+  const [failed, complete] = [condition('Failed'), condition('Complete')];
+  const timeMs = msOf((failed ?? complete)?.lastTransitionTime);
+  const failure = failed && joined(failed.reason, failed.message);
+  if (failed || complete) return { wanted: 0, outcome: { timeMs, failure } };
+  // Between two attempts, a Job has no pod and lacks none.
+  return { wanted: spec?.suspend || spec?.parallelism === 0 || status?.failed || status?.succeeded ? 0 : 1 };
+}

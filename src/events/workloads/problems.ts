@@ -1,0 +1,172 @@
+// Gives each change of a pod, an owner or an Event to the state machine of its workload, and collects the records that are due.
+import type { CoreV1Event, V1Pod } from '@kubernetes/client-node';
+import { HOLDS_MS, PATIENCE_MS } from '../../contract/pod-states.ts';
+import type { Change } from '../../kubernetes/index.ts';
+import { identityOf, OPT_OUT_ANNOTATION, type PodIdentity, workloadOf } from '../../shipping/pod-source.ts';
+import { countOf, lastMsOf } from '../records.ts';
+import { crashesOf, type Owner, ownerFactsOf, podFactsOf } from './facts.ts';
+import { type ProblemReport, Reporter } from './reporter.ts';
+import { Workload } from './workload.ts';
+
+/** ReplicaSets are left out: they keep the environment of earlier rollouts. A CronJob is known by its Jobs. */
+export const OWNER_RESOURCES = {
+  Deployment: 'apps/v1/deployments',
+  StatefulSet: 'apps/v1/statefulsets',
+  DaemonSet: 'apps/v1/daemonsets',
+  Job: 'batch/v1/jobs',
+} as const;
+
+/** The last record of the previous watcher holds for at least this long. */
+const NEW_MS = HOLDS_MS - PATIENCE_MS;
+const PROBE_KILL = / failed \w+ probe/;
+/** Some clusters give every pod this warning, for as long as it runs. */
+const HARMLESS_REASON = 'DNSConfigForming';
+
+interface Tracked {
+  readonly workload: Workload;
+  readonly reporter: Reporter;
+}
+
+interface Seen {
+  readonly tracked: Tracked;
+  /** The latest list that had the object. */
+  readonly list: number | undefined;
+}
+
+interface SeenPod extends Seen {
+  readonly pod: PodIdentity;
+  /** The crashes that its status has shown last. */
+  readonly crashIds: readonly string[];
+}
+
+const sourceOf = (owner?: PodIdentity['owner'], collect?: string): PodIdentity => ({
+  name: undefined,
+  uid: undefined,
+  labels: undefined,
+  node: undefined,
+  owner,
+  collect,
+});
+
+/** Such as `k8s.deployment.name=web`. It is empty for a pod without a workload, and for other kinds of objects. */
+const workloadNameOf = ({ owner, labels }: PodIdentity): string =>
+  Object.entries(workloadOf(owner ?? {}, labels?.['pod-template-hash']))[0]?.join('=') ?? '';
+
+export class Problems {
+  readonly #all = new Map<string, Tracked>();
+  /** By `NAMESPACE/UID`, because a static pod chooses its uid. */
+  readonly #pods = new Map<string, SeenPod>();
+  /** By kind, and then by `NAMESPACE/NAME`. */
+  readonly #owners = new Map<string, Map<string, Seen & { readonly name: string }>>();
+  /** The time of the first round. */
+  #startMs: number | undefined;
+
+  /** The pods of an operator's object belong together, but the static pods of a node do not. */
+  #trackedOf(namespace: string | undefined, source: PodIdentity): Tracked {
+    const { owner, name } = source;
+    const workloadName = workloadNameOf(source);
+    const key = workloadName || (owner && owner.kind !== 'Node' ? `${owner.kind}/${owner.name}` : name);
+    // Neither a debug shell nor a CronJob, which will run again, is worth a page.
+    const mayPage = owner !== undefined && !workloadName.startsWith('k8s.cronjob');
+    return this.#all.getOrInsertComputed(`${namespace}/${key}`, () => ({
+      workload: new Workload(mayPage ? 'critical' : 'warning'),
+      reporter: new Reporter(namespace, source, workloadName === ''),
+    }));
+  }
+
+  notePod({ type, object }: Change<V1Pod>, list?: number): void {
+    const pod = identityOf(object);
+    const key = `${object.metadata?.namespace}/${pod.uid}`;
+    const before = this.#pods.get(key);
+    const tracked = this.#trackedOf(object.metadata?.namespace, pod);
+    // A pod can be orphaned or adopted.
+    if (before && before.tracked !== tracked) before.tracked.workload.notePod(before.pod, null);
+    const crashIds: string[] = [];
+    for (const crash of crashesOf(object)) {
+      const id = `${crash.container} ${crash.timeMs}`;
+      if (!before?.crashIds.includes(id)) tracked.workload.noteCrash(pod, crash);
+      crashIds.push(id);
+    }
+    tracked.workload.notePod(pod, type === 'DELETED' ? null : podFactsOf(object));
+    if (type === 'DELETED') this.#pods.delete(key);
+    else this.#pods.set(key, { tracked, list, pod, crashIds });
+  }
+
+  noteOwner(kind: string, { type, object }: Change<Owner>, list?: number): void {
+    const { namespace, name = '' } = object.metadata ?? {};
+    const collect = object.spec?.template?.metadata?.annotations?.[OPT_OUT_ANNOTATION];
+    const source = sourceOf({ kind, name }, collect === 'false' ? collect : undefined);
+    const tracked = this.#trackedOf(namespace, source);
+    const seen = this.#owners.getOrInsertComputed(kind, () => new Map());
+    tracked.reporter.source = source;
+    // The last state of a deleted Job may be the only one that shows its failure.
+    tracked.workload.noteOwner(name, ownerFactsOf(kind, object));
+    seen.set(`${namespace}/${name}`, { tracked, list, name });
+    if (type !== 'DELETED') return;
+    seen.delete(`${namespace}/${name}`);
+    tracked.workload.noteOwner(name, null);
+  }
+
+  noteEvent(event: CoreV1Event, nowMs: number): void {
+    const { involvedObject: about, metadata, type, reason, message = '' } = event;
+    // An Event may name an object of any namespace.
+    if (about.namespace && about.namespace !== metadata.namespace) return;
+    const namespace = about.namespace || undefined;
+    const seen = about.kind === 'Pod' ? this.#pods.get(`${namespace}/${about.uid}`) : undefined;
+    if (about.kind === 'Pod' && seen === undefined) return;
+    const lastMs = Math.min(lastMsOf(event) ?? nowMs, nowMs);
+    if (seen && reason === 'Killing' && PROBE_KILL.test(message))
+      seen.tracked.workload.noteKill(seen.pod, message, lastMs);
+    const isWarning = type === 'Warning' && reason !== HARMLESS_REASON;
+    if (!isWarning && reason !== 'JobAlreadyActive') return;
+    const source = sourceOf({ kind: about.kind ?? '', name: about.name ?? '' });
+    const { workload } =
+      seen?.tracked ?? this.#trackedOf(namespace, workloadNameOf(source) ? source : sourceOf());
+    if (!isWarning) {
+      workload.noteSkip(lastMs);
+      return;
+    }
+    // An Event's first time may be that of an earlier occasion, so it counts only for what this watcher cannot have seen.
+    const firstMs = new Date(event.firstTimestamp ?? lastMs).getTime();
+    const isUnseen = this.#isNew(nowMs) && firstMs < (this.#startMs ?? nowMs);
+    const history = isUnseen ? { firstMs, count: countOf(event) } : { firstMs: lastMs, count: 1 };
+    workload.noteWarning(`${about.name} ${reason}`, {
+      message: `${reason}: ${message}`,
+      pod: seen?.pod,
+      lastMs,
+      ...history,
+    });
+  }
+
+  /** The objects that a whole list lacks were deleted while nothing watched them. */
+  endList(kind: string, list: number): void {
+    if (kind === 'Pod')
+      for (const [key, seen] of this.#pods) {
+        if (seen.list === list) continue;
+        this.#pods.delete(key);
+        seen.tracked.workload.notePod(seen.pod, null);
+      }
+    const owners = this.#owners.get(kind);
+    for (const [key, seen] of owners ?? []) {
+      if (seen.list === list) continue;
+      owners?.delete(key);
+      seen.tracked.workload.noteOwner(seen.name, null);
+    }
+  }
+
+  /** One round. While a watch is interrupted, what is known may be stale, so the open problems are only repeated. */
+  takeDue(nowMs: number, isCurrent = true): ProblemReport[] {
+    this.#startMs ??= nowMs;
+    const due: ProblemReport[] = [];
+    for (const [key, { workload, reporter }] of this.#all) {
+      const verdict = isCurrent ? workload.advance(nowMs, reporter.open) : reporter.open;
+      due.push(...reporter.reportsOf(verdict, nowMs, this.#isNew(nowMs)));
+      if (isCurrent && workload.isEmpty && !verdict && !reporter.open) this.#all.delete(key);
+    }
+    return due;
+  }
+
+  #isNew(nowMs: number): boolean {
+    return nowMs - (this.#startMs ?? nowMs) < NEW_MS;
+  }
+}

@@ -1,0 +1,207 @@
+// The state machine of one workload: what it wants, what is ready, and for how long it has lacked pods. It does no I/O and reads no clock.
+// What a new watcher cannot read from the cluster, it does without.
+import { HOLDS_MS, PATIENCE_MS } from '../../contract/pod-states.ts';
+import type { Urgency } from '../../contract/trouble.ts';
+import type { PodIdentity } from '../../shipping/pod-source.ts';
+import { Crashes } from './crashes.ts';
+import type { Crash, OwnerFacts, PodFacts } from './facts.ts';
+import { MOMENT_MS, type Problem } from './problem.ts';
+import {
+  type JobFailure,
+  type Lack,
+  type Member,
+  type Situation,
+  verdictOf,
+  type Warning,
+} from './verdict.ts';
+
+/** The kubelet's repeats say less than the warning that names the cause. */
+const MERE_REPEAT = /^BackOff|^Failed: Error: \w+$/;
+
+/** A pod that crashes is ready for moments, which must not count as a recovery. */
+const isSteady = ({ sinceMs, restarts, hasRelapsed }: Member, nowMs: number): boolean =>
+  nowMs - sinceMs >= (restarts > 0 || hasRelapsed ? PATIENCE_MS : MOMENT_MS);
+
+/** Adds a round to a lack. The objects' own times show that it has lasted without a break since `unbrokenMs`. */
+const prolonged = (lack: Lack | undefined, passedMs: number, unbrokenMs: number, nowMs: number): Lack => ({
+  sinceMs: Math.min(lack?.sinceMs ?? nowMs, unbrokenMs),
+  totalMs: Math.max((lack?.totalMs ?? 0) + passedMs, nowMs - unbrokenMs),
+});
+
+export class Workload {
+  /** By uid. */
+  readonly #members = new Map<string | undefined, Member>();
+  /** By name. A CronJob has several. */
+  readonly #owners = new Map<string, OwnerFacts>();
+  /** By object and reason. */
+  readonly #warnings = new Map<string, Warning>();
+  readonly #worst: Urgency;
+  #hasHadOwner = false;
+  /** It is well, and time alone changes nothing. */
+  #isQuiet = false;
+  #advancedMs: number | undefined;
+  /** When it last had a ready pod, or wanted none. */
+  #servedMs = 0;
+  #down: Lack | undefined;
+  #short: Lack | undefined;
+  #crashes = new Crashes();
+  /** The latest failure, success and skipped run among its Jobs. */
+  #failure: Pick<JobFailure, 'message' | 'timeMs'> | undefined;
+  #succeededMs = 0;
+  #skippedMs = 0;
+
+  constructor(worst: Urgency) {
+    this.#worst = worst;
+  }
+
+  /** Null if the pod is deleted. */
+  notePod(pod: PodIdentity, facts: PodFacts | null): void {
+    this.#isQuiet = false;
+    if (facts === null) {
+      this.#members.delete(pod.uid);
+      return;
+    }
+    const before = this.#members.get(pod.uid);
+    const hasRelapsed = before?.hasRelapsed || (before?.state === 'ready' && facts.state !== 'ready');
+    // A rollout that advances is not short of pods, however long it takes.
+    const advances = before?.state === 'lacking' && facts.state === 'ready' && !hasRelapsed;
+    if (advances && this.#short) this.#short = { ...this.#short, totalMs: 0 };
+    this.#members.set(pod.uid, { ...facts, pod, hasRelapsed, warning: before?.warning });
+  }
+
+  /** Null if the owner is deleted. The outcome of a Job outlives it. */
+  noteOwner(name: string, facts: OwnerFacts | null): void {
+    this.#isQuiet = false;
+    this.#hasHadOwner = true;
+    if (facts === null) this.#owners.delete(name);
+    else this.#owners.set(name, facts);
+    if (facts?.outcome === undefined) return;
+    const { timeMs, failure } = facts.outcome;
+    if (failure !== undefined) {
+      if (timeMs >= (this.#failure?.timeMs ?? 0)) this.#failure = { message: failure, timeMs };
+    } else if (timeMs > this.#succeededMs) {
+      this.#succeededMs = timeMs;
+      if (timeMs >= (this.#crashes.latest?.timeMs ?? 0)) this.#crashes = new Crashes();
+    }
+  }
+
+  /** Once for each crash. */
+  noteCrash(pod: PodIdentity, crash: Crash): void {
+    this.#isQuiet = false;
+    if (crash.timeMs > this.#succeededMs) this.#crashes.add(pod, crash);
+  }
+
+  /** The kubelet has killed a container for a failed probe. The warning before the kill has the probe's result. */
+  noteKill(pod: PodIdentity, message: string, timeMs: number): void {
+    const { warning = message } = this.#members.get(pod.uid) ?? {};
+    this.noteCrash(pod, { problem: 'was killed for its probe', message: warning, timeMs, isKill: true });
+  }
+
+  /** The warnings about a pod that is not ready only explain its state. */
+  noteWarning(key: string, warning: Warning): void {
+    this.#isQuiet = false;
+    const member = warning.pod && this.#members.get(warning.pod.uid);
+    if (member && !MERE_REPEAT.test(warning.message)) member.warning = warning.message;
+    if (member && (member.state !== 'ready' || warning.lastMs <= member.sinceMs)) return;
+    const known = this.#warnings.get(key);
+    if (known) this.#warnings.set(key, { ...warning, firstMs: known.firstMs, count: known.count + 1 });
+    else if (warning.firstMs > (member?.sinceMs ?? 0)) this.#warnings.set(key, warning);
+    else this.#warnings.set(key, { ...warning, firstMs: warning.lastMs, count: 1 });
+  }
+
+  /** Its CronJob has skipped a run. */
+  noteSkip(timeMs: number): void {
+    this.#isQuiet = false;
+    this.#skippedMs = Math.max(this.#skippedMs, timeMs);
+  }
+
+  /** Whether it can be forgotten, if it has no problem. */
+  get isEmpty(): boolean {
+    return this.#members.size + this.#owners.size + this.#warnings.size === 0;
+  }
+
+  /** Takes the workload to the present, and returns its problem. `open` is the one that the log has. */
+  advance(nowMs: number, open: Problem | undefined): Problem | undefined {
+    // While no round ran, the pods may have been ready.
+    const passedMs = Math.min(nowMs - (this.#advancedMs ?? nowMs), MOMENT_MS);
+    this.#advancedMs = nowMs;
+    if (this.#isQuiet) {
+      this.#servedMs = nowMs;
+      return undefined;
+    }
+    const pods = this.#podsAt(nowMs);
+    this.#advanceLacks(pods, passedMs, nowMs);
+    this.#forget(nowMs, open);
+    const problem = verdictOf({
+      ...pods,
+      nowMs,
+      open,
+      worst: this.#worst,
+      exists: pods.wanted + this.#owners.size > 0,
+      down: this.#down,
+      short: this.#short,
+      crashes: this.#crashes,
+      hasCrashedPod: this.#members.has(this.#crashes.latest?.pod.uid),
+      failure: this.#jobFailure(),
+      skippedMs: this.#skippedMs,
+      warnings: [...this.#warnings.values()],
+    });
+    if (problem !== undefined || this.#down || this.#short) return problem;
+    this.#crashes.prune();
+    const mayBlock = pods.ready.some(({ sinceMs }) => sinceMs < this.#skippedMs);
+    this.#isQuiet = this.#warnings.size === 0 && !mayBlock;
+    return undefined;
+  }
+
+  /** It wants the larger of its owner's number and its live pods, so the pods of other controllers are judged too. */
+  #podsAt(nowMs: number): Pick<Situation, 'wanted' | 'ready' | 'lacking' | 'refusal'> {
+    const all = [...this.#members.values()];
+    const owners = [...this.#owners.values()];
+    const live = all.filter(({ state }) => state !== 'idle' && (state !== 'leaving' || !this.#hasHadOwner));
+    const stopping = all.filter(({ state, sinceMs }) => state === 'leaving' && sinceMs > nowMs);
+    const asked = owners.reduce((most, { wanted }) => Math.max(most, wanted), live.length);
+    return {
+      wanted: Math.max(0, asked - stopping.length),
+      ready: live.filter(({ state }) => state === 'ready'),
+      lacking: all.filter(({ reason }) => reason).sort((one, other) => one.sinceMs - other.sinceMs),
+      refusal: owners.find(({ refusal }) => refusal)?.refusal,
+    };
+  }
+
+  /** The time without pods adds up until pods are steady again. */
+  #advanceLacks(
+    { wanted, ready, lacking, refusal }: Pick<Situation, 'wanted' | 'ready' | 'lacking' | 'refusal'>,
+    passedMs: number,
+    nowMs: number,
+  ): void {
+    const steady = ready.filter((member) => isSteady(member, nowMs)).length;
+    if (wanted > 0 && ready.length === 0) {
+      const unbrokenMs = Math.max(this.#servedMs, lacking.at(-1)?.sinceMs ?? nowMs);
+      this.#down = prolonged(this.#down, passedMs, unbrokenMs, nowMs);
+    } else {
+      this.#servedMs = nowMs;
+      if (steady > 0 || wanted === 0) this.#down = undefined;
+    }
+    if (ready.length < wanted || refusal !== undefined)
+      this.#short = prolonged(this.#short, passedMs, lacking[0]?.sinceMs ?? nowMs, nowMs);
+    else if (steady >= wanted) this.#short = undefined;
+  }
+
+  /** Drops old warnings. The crashes and warnings that explain a lack must not become a second problem when it ends. */
+  #forget(nowMs: number, open: Problem | undefined): void {
+    const explainsLack = open?.rule === 'down' || open?.rule === 'short';
+    if (explainsLack) this.#crashes.occasions = [];
+    for (const [key, warning] of this.#warnings) {
+      const isOfDeleted = warning.pod !== undefined && !this.#members.has(warning.pod.uid);
+      if (isOfDeleted || nowMs - warning.lastMs >= HOLDS_MS) this.#warnings.delete(key);
+      else if (explainsLack) this.#warnings.set(key, { ...warning, firstMs: warning.lastMs, count: 1 });
+    }
+  }
+
+  #jobFailure(): JobFailure | undefined {
+    if (this.#failure === undefined) return undefined;
+    const { timeMs } = this.#failure;
+    const isDeleted = !this.#owners.values().some(({ outcome }) => outcome?.timeMs === timeMs);
+    return { ...this.#failure, isDeleted, isOvertaken: timeMs <= this.#succeededMs };
+  }
+}
