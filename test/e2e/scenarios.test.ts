@@ -61,7 +61,7 @@ describe('alerts on faults and harmless events', {
   const cleanup = new AsyncDisposableStack();
   const namespaces = new Map<string, Namespace>();
   let stack: Stack;
-  let alertmanager;
+  let alertmanager: Awaited<ReturnType<typeof startAlertmanager>>;
 
   const notificationsOf = (namespace?: string) =>
     alertmanager.notified.filter(({ labels }) => labels.namespace === namespace);

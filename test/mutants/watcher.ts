@@ -1,43 +1,59 @@
-// Faults in watching the Kubernetes API, and in recording Events and the states of pods.
+// Faults in watching the Kubernetes API, and in recording Events and the problems of workloads.
 import { mutantsOf, unit } from './faults.ts';
 
-const STATES = 'src/events/states.ts';
+const CRASHES = 'src/events/workloads/crashes.ts';
 const GAP = 'src/events/gap.ts';
 const LOOP = 'src/shipping/sending-loop.ts';
 const PROGRESS = 'src/events/progress.ts';
-const READINESS = 'src/events/readiness.ts';
+const PROBLEMS = 'src/events/workloads/problems.ts';
+const REPORTER = 'src/events/workloads/reporter.ts';
+const VERDICT = 'src/events/workloads/verdict.ts';
+const WORKLOAD = 'src/events/workloads/workload.ts';
 const SAVED = 'src/events/saved.ts';
 const WATCH = 'src/kubernetes/watch.ts';
 const WATCHER = 'src/events/watcher.ts';
 const outages = unit('events/outages');
-const readiness = unit('events/readiness');
+const reporter = unit('events/workloads/reporter');
 const saved = unit('events/saved');
 const watch = unit('kubernetes/watch');
 const watcher = unit('events/watcher');
-const states = unit('events/states');
+const verdict = unit('events/workloads/verdict');
 
 export const WATCHER_MUTANTS = mutantsOf({
-  "watcher: another namespace's warning counts": [STATES, '{namespace}/', '{0}/', states],
-  'watcher: a crash is not saved': [
-    STATES,
-    'undefined }, recorded, crashMs',
-    'undefined }, recorded',
-    states,
+  "watcher: another namespace's warning counts": [
+    PROBLEMS,
+    'about.namespace !== metadata.namespace',
+    'false',
+    verdict,
   ],
-  'watcher: a replaced pod erases an outage': [
-    READINESS,
-    'wantedMs > REPLACING_MS',
-    'wantedMs > 0',
-    readiness,
+  'watcher: a CronJob pages': [PROBLEMS, " && !workloadName.startsWith('k8s.cronjob')", '', verdict],
+  'watcher: a ready moment ends an outage': [WORKLOAD, 'if (steady > 0 || wanted === 0) ', '', verdict],
+  'watcher: a rollout that advances is short of pods': [
+    WORKLOAD,
+    'advances && this.#short',
+    'false',
+    verdict,
   ],
-  'watcher: a ready moment ends an outage': [READINESS, 'worksMs >= LASTING_MS', 'worksMs >= 0', readiness],
+  'watcher: an outage is a warning first': [
+    VERDICT,
+    'short === undefined || down !== undefined',
+    'short === undefined',
+    verdict,
+  ],
+  'watcher: a rollback leaves the crashes listed': [VERDICT, '!hasCrashedPod || nowMs', 'nowMs', verdict],
+  'watcher: each crash is an occasion': [CRASHES, 'isOutOfMemory || isApart', 'true', verdict],
+  "watcher: a new watcher overwrites the former one's record": [
+    REPORTER,
+    "'open' : 'provisional'",
+    "'open' : 'open'",
+    reporter,
+  ],
   'watcher: an interrupted watch begins an outage': [
     WATCHER,
-    'this.#podsResumed === null ? ',
-    'true ? ',
+    'isCurrent = this.#podsResumed === null',
+    'isCurrent = true',
     watcher,
   ],
-  'watcher: a pod that a list has counts as deleted': [STATES, 'tracked.list === list', 'false', states],
   'watcher: a stored change is sent again': [PROGRESS, 'this.#stored.has(version) || ', '', watcher],
   'watcher: the position passes an unsent change': [
     PROGRESS,
@@ -86,9 +102,9 @@ export const WATCHER_MUTANTS = mutantsOf({
   ],
   'watch: Retry-After is ignored': [WATCH, 'Math.min(askedMs, RETRY_AFTER_MAX_MS) + ', '', watch],
   'watch: each page reports the gap': [WATCH, 'gap = undefined;', '', watch],
-  'watcher: a state is saved before its line is stored': [
+  "watcher: the position passes a Job's unsent failure": [
     WATCHER,
-    'if (this.#unsentStates === 0) ',
+    ' && this.#unsentRecords === 0',
     '',
     watcher,
   ],
@@ -133,13 +149,7 @@ export const WATCHER_MUTANTS = mutantsOf({
   'watcher: an Event overtakes a waiting one': [WATCHER, '[reads.at(-1), ', '[', watcher],
   'watcher: a failed save counts as no change': [SAVED, "    lastSaved = '';\n", '', saved],
   'watcher: saves overlap': [SAVED, 'saving.then(save, save)', 'save()', saved],
-  'watcher: a state counts at once': [STATES, ' || nowMs - seenMs < SETTLING_MS', '', states],
-  'watcher: a crash hides that a pod was stuck': [
-    STATES,
-    'if (!isStuck(tracked.recorded?.state))',
-    'if (true)',
-    states,
-  ],
+  'watcher: a state counts at once': [REPORTER, 'verdict?.rule === this.#formerRule', 'true', verdict],
   "watcher: a static pod has the API's uid": [
     'src/shipping/pod-source.ts',
     'uid: uidOf(pod)',

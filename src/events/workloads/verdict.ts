@@ -155,9 +155,10 @@ const keepsWarning: Rule = ({ open, wanted, ready, warnings }) => {
 
 /** It has lacked a pod for 30 s, or has just crashed. In doubt, it is listed. */
 const mayHeal: Rule = (situation) => {
-  const { nowMs, short, crashes, hasCrashedPod } = situation;
-  if (short !== undefined && short.totalMs >= MOMENT_MS)
-    return { ...whyLacking(situation, short), rule: 'pending', urgency: 'none', sinceMs: short.sinceMs };
+  const { nowMs, short, down, crashes, hasCrashedPod } = situation;
+  const lack = [short, down].find((one) => one !== undefined && one.totalMs >= MOMENT_MS);
+  if (lack !== undefined)
+    return { ...whyLacking(situation, lack), rule: 'pending', urgency: 'none', sinceMs: lack.sinceMs };
   if (!hasCrashedPod || nowMs - (crashes.latest?.timeMs ?? 0) >= PATIENCE_MS) return undefined;
   const sinceMs = crashes.times.find((ms) => nowMs - ms < PATIENCE_MS) ?? crashes.latest?.timeMs ?? nowMs;
   const blame = crashes.blameSince(sinceMs);

@@ -27,7 +27,7 @@ async function sentAfter(...batches): Promise<(string | undefined)[]> {
   };
   const nodes = new CollectedNodes(settings as never, { sendOnce } as never);
   for (const news of batches) nodes.note(news);
-  await nodes.send();
+  await nodes.send(true);
   return entries.map(({ resource }) => /node-\d+/.exec(Buffer.from(resource).toString())?.[0]);
 }
 
@@ -66,6 +66,11 @@ test('in the local cluster, the request is a heartbeat that loggers of every rel
   const sendOnce = async (address, request) => sent.push(address, entriesOf(request).length);
   const nodes = new CollectedNodes(local as never, { sendOnce } as never);
   nodes.note([[on('node-1'), on('node-2')], '5', 1]);
-  await nodes.send();
-  assert.deepEqual(sent, [{ topic: 'pods', sender: 'eu/events/heartbeat' }, 1]);
+  for (const isWatching of [false, true]) await nodes.send(isWatching);
+  assert.deepEqual(sent, [
+    { topic: 'pods', sender: 'eu/events/heartbeat' },
+    1,
+    { topic: 'pods', sender: 'watching:eu/events/heartbeat' },
+    1,
+  ]);
 });

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { identityOf, knownPods, notePod, reportOf } from '../../../src/events/pods.ts';
+import { knownPods, notePod, reportOf } from '../../../src/events/pods.ts';
 import { skippingTime } from '../../support/expiry.ts';
 import { containerStatus, ended, FINISHED_AT, pod } from '../../support/kube-objects.ts';
 
@@ -114,15 +114,4 @@ test('a deleted pod is released after a minute, unless a new pod has taken its n
   assert.equal(known.size, 3);
   skip(60_000);
   assert.deepEqual([known.size, [...known.keys()].sort()], [2, ['bank/gone', 'shop/db-0']]);
-});
-
-test('only a pod without an owner gets a label, which has no word for a search to find', () => {
-  const labelsOf = (...kinds: string[]) =>
-    identityOf({
-      metadata: { labels: { app: 'db' }, ownerReferences: kinds.map((kind) => ({ kind, controller: true })) },
-    }).labels;
-  assert.deepEqual(
-    [labelsOf(), labelsOf('StatefulSet'), labelsOf('Cluster')],
-    [{ app: 'db', 'dlog:ownerless': '' }, { app: 'db' }, { app: 'db' }],
-  );
 });

@@ -2,7 +2,6 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { knownPods, notePod, reportOf } from '../../../src/events/pods.ts';
 import { entriesFor, topicFor } from '../../../src/events/records.ts';
-import { PodStates } from '../../../src/events/states.ts';
 import { encodeResource } from '../../../src/shipping/otlp.ts';
 import { attributesOf, directoryOf } from '../../../src/shipping/pod-source.ts';
 import { containerStatus, ended, event, pod } from '../../support/kube-objects.ts';
@@ -76,18 +75,6 @@ for (const [name, [owner, metadata, attributes, uid = 'api']] of Object.entries(
     const started = reportOf(known, event('shop/Pod/web', 'Started'));
     assert.deepEqual(entryOf(started).resource, encodeResource(source));
   });
-
-test("the kubelet's warning about a static pod counts for its state", () => {
-  const waiting = [containerStatus(0, { waiting: { reason: 'ContainerCreating' } })];
-  const status = { conditions: [{ type: 'Ready', status: 'False', lastTransitionTime: new Date(0) }] };
-  const object = pod('shop/web', waiting, { owner: 'Node/node-1', metadata: mirror, status });
-  const states = new PodStates();
-  states.notePod({ type: 'ADDED', object }, 0, false);
-  states.noteEvent(
-    event('shop/Pod/web', 'FailedMount', { type: 'Warning', involvedObject: { uid: 'c0ffee' } }),
-  );
-  assert.equal(states.takeDue(30_000).length, 1);
-});
 
 test('an Event about a workload has that workload', () => {
   for (const kind of ['Deployment', 'StatefulSet', 'DaemonSet', 'CronJob', 'Job', 'ReplicaSet']) {

@@ -96,7 +96,7 @@ describe('the watcher', { concurrency: true }, () => {
     watches.emit('events', [eventAt(7), eventAt(3), eventAt(5)], '8');
     watches.emit('events', [eventAt(9), { ...eventAt(10), type: 'DELETED' }], '10');
     await loggers.has(4);
-    assert.deepEqual(await stop(), { events: '10', pods: '1', states: '[]' });
+    assert.deepEqual(await stop(), { events: '10', pods: '1' });
     assert.deepEqual(loggers.reasons, ['E7', 'E3', 'E5', 'E9']);
   });
 
@@ -149,7 +149,7 @@ describe('the watcher', { concurrency: true }, () => {
     watches.emit('events', [eventAt(11, 'bank'), eventAt(12)], '12');
     await loggers.has(1);
     const { ahead, ...others } = await stop();
-    assert.deepEqual(others, { events: '10', pods: '1', states: '[]' });
+    assert.deepEqual(others, { events: '10', pods: '1' });
     assert.deepEqual(JSON.parse(zstdDecompressSync(Buffer.from(ahead, 'base64')).toString()), {
       positions: ['10', '1'],
       stored: { events: [12], pods: [] },
@@ -167,7 +167,7 @@ describe('the watcher', { concurrency: true }, () => {
     const stopping = first.stop();
     await sleep(50);
     loggers.respond();
-    assert.deepEqual(await stopping, { events: '11', pods: '1', states: '[]' });
+    assert.deepEqual(await stopping, { events: '11', pods: '1' });
     assert.deepEqual(loggers.reasons, ['E11']);
   });
 
@@ -267,9 +267,9 @@ describe('the watcher', { concurrency: true }, () => {
   });
 
   test('damaged parts of the ConfigMap are reported, and the positions still count', async () => {
-    const { stop, damage } = start(new FakeLoggers(), { events: '4', states: '{', ahead: 'AAAA' });
+    const { stop, damage } = start(new FakeLoggers(), { events: '4', ahead: 'AAAA' });
     assert.equal((await stop()).events, '4');
-    assert.equal(damage.length, 2);
+    assert.equal(damage.length, 1);
   });
 });
 
@@ -314,7 +314,7 @@ describe('a gap in the watch of Events', { concurrency: true }, () => {
   test('is reported by the next watcher if its notice was not stored', async () => {
     const loggers = new FakeLoggers();
     loggers.faults = { pods: 'refused' };
-    const saved = { events: '10', pods: '1', eventsTime: ago(60), states: '[]' };
+    const saved = { events: '10', pods: '1', eventsTime: ago(60) };
     const { watcher, watches, stop, losses } = start(loggers, saved);
     watches.emit('events', [], '20', 1, 'expired');
     await eventually('the loss is found', () => losses.length > 0);
@@ -390,7 +390,7 @@ test('a storm during an outage fills a bounded queue, and the next watcher reads
   await eventually('the queue is full', () => read > COUNT / 2);
   const saved = await first.stop();
   assert.ok(read < 0.6 * COUNT, `${read} Events were read`);
-  assert.deepEqual(saved, { events: '', pods: '1', states: '[]' });
+  assert.deepEqual(saved, { events: '', pods: '1' });
 
   loggers.faults = {};
   const second = start(loggers, saved, storm());
@@ -414,23 +414,12 @@ describe('the state of a pod', () => {
     return started;
   }
 
-  test('is saved only once its line is stored', async (t) => {
-    const loggers = new FakeLoggers();
-    loggers.faults = { pods: 'unanswered' };
-    const { watcher, stop } = await startStuck(t, loggers);
-    await watcher.sendStates();
-    await loggers.has(1);
-    assert.equal(watcher.saved().states, '[]');
-    loggers.respond();
-    assert.match((await stop()).states, /unscheduled/);
-  });
-
   test('gets no line in the middle of a list, which may show that it is over', async (t) => {
     const loggers = new FakeLoggers();
     const { watcher, watches, stop } = await startStuck(t, loggers);
     watches.emit('pods', [], '', 2);
     await sleep(1);
-    await watcher.sendStates();
+    for (const _ of [1, 2]) await watcher.sendStates();
     await stop();
     assert.deepEqual(loggers.reasons, []);
   });
@@ -441,13 +430,13 @@ describe('the state of a pod', () => {
     watches.emit('pods', [], '', 2);
     watches.emit('pods', [unplaced], '3', 2);
     await sleep(1);
-    await watcher.sendStates();
+    for (const _ of [1, 2]) await watcher.sendStates();
     await stop();
-    assert.deepEqual(loggers.reasons, ['unscheduled']);
+    assert.deepEqual(loggers.reasons, ['provisional']);
   });
 });
 
-test('an outage is recorded and saved, but not while the watch of pods is interrupted', async (t) => {
+test('an outage is recorded, but not while the watch of pods is interrupted', async (t) => {
   t.mock.timers.enable({ apis: ['Date'], now: Date.now() });
   const loggers = new FakeLoggers();
   const { watcher, watches, stop } = start(loggers);
@@ -466,6 +455,51 @@ test('an outage is recorded and saved, but not while the watch of pods is interr
   assert.ok(!loggers.reasons.includes('down'));
   watcher.resumePods();
   await passTwoRounds();
-  assert.match((await stop()).outages, /StatefulSet/);
-  assert.deepEqual(loggers.reasons, ['unscheduled', 'down']);
+  await stop();
+  assert.deepEqual(loggers.reasons, ['open', 'down']);
+});
+
+test('the position of Jobs passes a failure only once its record is stored', async () => {
+  const loggers = new FakeLoggers();
+  loggers.faults = { pods: 'unanswered' };
+  const { watcher, watches, stop } = start(loggers, { jobs: '5' });
+  void watcher.followOwners('Job', on(watches, 'jobs'));
+  const conditions = [
+    { type: 'Failed', status: 'True', reason: 'DeadlineExceeded', lastTransitionTime: ago(0) },
+  ];
+  const job = { metadata: { namespace: 'shop', name: 'migrate' }, status: { conditions } };
+  watches.emit('jobs', [{ type: 'DELETED', object: job }], '6');
+  await sleep(1);
+  for (let round = 0; round < 5; round += 1) await watcher.sendStates();
+  await loggers.has(1);
+  assert.equal(watcher.saved().jobs, '5');
+  loggers.respond();
+  await eventually('the position moves', async () => {
+    await watcher.sendStates();
+    return watcher.saved().jobs === '6';
+  });
+  await stop();
+});
+
+test('the watcher is watching only while each of its watches works', async () => {
+  const { watcher, watches, stop } = start(new FakeLoggers());
+  for (const kind of ['Deployment', 'StatefulSet', 'DaemonSet', 'Job']) {
+    assert.equal(watcher.isWatching, false);
+    void watcher.followOwners(kind, on(watches, kind));
+    watches.emit(kind, [], '2', 1);
+    await sleep(1);
+  }
+  for (const [interrupt, watch] of [
+    [() => watcher.interruptOwners('Job'), 'Job'],
+    [() => watcher.interruptPods(), 'pods'],
+    [() => watcher.interruptEvents(), 'events'],
+  ]) {
+    assert.equal(watcher.isWatching, true);
+    interrupt();
+    assert.equal(watcher.isWatching, false);
+    watches.emit(watch, [], '3');
+    await sleep(1);
+  }
+  assert.equal(watcher.isWatching, true);
+  await stop();
 });
