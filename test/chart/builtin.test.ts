@@ -219,3 +219,22 @@ describe('values from an install with the OpenTelemetry Collector', () => {
       assert.deepEqual(command, ['node', 'dist/collector/main.js']);
     });
 });
+
+it("the watcher has its own account, and the nodes' collectors may only read pods", async () => {
+  const objects = await render({ values: pods });
+  const rightsOf = ({ spec }) =>
+    objects
+      .filter(({ subjects }) => subjects?.some(({ name }) => name === spec.serviceAccountName))
+      .flatMap(({ roleRef }) => get(objects, roleRef.kind, roleRef.name).rules)
+      .map(({ verbs, resources }) => `${verbs} ${resources}`)
+      .sort();
+  assert.deepEqual(podsOf(objects).map(rightsOf), [
+    ['get,list,watch pods'],
+    [
+      'get,patch configmaps',
+      'list,watch deployments,statefulsets,daemonsets',
+      'list,watch jobs',
+      'list,watch pods,events',
+    ],
+  ]);
+});

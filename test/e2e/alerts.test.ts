@@ -10,6 +10,7 @@ import { json } from 'node:stream/consumers';
 import { after, before, describe } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { findAlertmanager } from '../../scripts/tools/index.ts';
+import { PATIENCE_MS } from '../../src/contract/pod-states.ts';
 import { viewIn } from '../../src/page/view.js';
 import { Lab } from '../faults/lab.ts';
 import { uncordon } from '../faults/nemesis/drains.ts';
@@ -32,20 +33,25 @@ const SENDER = 'app.kubernetes.io/component=alerts';
 const CAUSE = "KeyError: 'CHF'";
 /** Two rounds of the sender. */
 const MEASURED_MS = 60_000;
-/** The boot, the three minutes in which crashes are forgiven, and a round. */
+/** The boot, the restarts of its pods, and a round. */
 const BOOT_MS = 240_000;
 const LOOKBACK_MS = 15 * 60_000;
 const FIRING = ['Declined pay firing', 'WorkloadCrashing pricing firing'];
 const SERVES = 'setInterval(() => console.log("rates are loaded"), 5000)';
 
-function deployment(name: string, script: string, replicas = 1) {
+function deployment(name: string, script: string, replicas = 1, type = 'RollingUpdate') {
   const labels = { app: name };
   const { spec } = scriptPod(name, script, { restartPolicy: 'Always' });
   return {
     apiVersion: 'apps/v1',
     kind: 'Deployment',
     metadata: { name },
-    spec: { replicas, selector: { matchLabels: labels }, template: { metadata: { labels }, spec } },
+    spec: {
+      replicas,
+      strategy: { type },
+      selector: { matchLabels: labels },
+      template: { metadata: { labels }, spec },
+    },
   };
 }
 
@@ -153,7 +159,7 @@ describe('alerts on a broken workload', { skip: HOST === '' && 'pods cannot reac
     outside = await startAlertmanager(owner, folder.path, { host: HOST, route: { group_interval: '10s' } });
     stack = await installForPods('values-pods.yaml', {}, cleanup);
     shop = cleanup.use(await Namespace.create('shop'));
-    await shop.apply(deployment('pricing', SERVES));
+    await shop.apply(deployment('pricing', SERVES, 1, 'Recreate'));
     await shop.apply(deployment('web', SERVES, 3));
     const config = structuredClone(SLACK_CONFIG);
     config.receivers[0].slack_configs[0].api_url = `http://${HOST}:${slack.address().port}`;
@@ -204,10 +210,10 @@ describe('alerts on a broken workload', { skip: HOST === '' && 'pods cannot reac
 
   step('a rollout that crashes gives a message with the cause and a link to its lines', async () => {
     const rolloutMs = Date.now();
-    await shop.apply(deployment('pricing', `console.error("${CAUSE}"); process.exit(1)`));
+    await shop.apply(deployment('pricing', `console.error("${CAUSE}"); process.exit(1)`, 1, 'Recreate'));
     const { title, text, timeMs } = await eventually(
       'Slack gets a message',
-      RECOVERY_MS,
+      PATIENCE_MS + RECOVERY_MS,
       async () => aboutPricing()[0],
     );
     console.log(`the first message came ${(timeMs - rolloutMs) / 1000} s after the rollout`);

@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { PATIENCE_MS } from '../../src/contract/pod-states.ts';
 import { runCli } from '../support/cli.ts';
 import { eventually, Namespace } from '../support/cluster.ts';
 import { assertAsPrinted, Lines } from '../support/kube-lines.ts';
@@ -209,7 +210,7 @@ describe('a remote cluster', { skip: !LAB && 'needs LAB' }, () => {
     const restoredMs = Date.now();
     await reader.found(topic, 'pod:=rates exit_code:3');
     const crashSeenMs = Date.now();
-    await eventually('the crash has ended', RECOVERY_MS, async () => {
+    await eventually('the crash has ended', PATIENCE_MS, async () => {
       const { trouble } = JSON.parse((await reader.ask(`/api/v1/search/trouble?topic=${topic}`)).text);
       return trouble.find(({ workload }) => workload === 'rates')?.ended;
     });
