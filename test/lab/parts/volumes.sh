@@ -27,10 +27,11 @@ provide_volumes() {
 }
 
 create_volumes() {
-  local fields='{.metadata.uid} {.metadata.namespace} {.metadata.name} {.spec.resources.requests.storage}{"\n"}'
-  local uid namespace name size
+  local fields='{.metadata.uid} {.metadata.namespace} {.metadata.name} {.spec.resources.requests.storage} {.spec.storageClassName}{"\n"}'
+  local uid namespace name size class
   kubectl get pvc -A -o jsonpath="{range .items[?(@.status.phase==\"Pending\")]}$fields{end}" 2>/dev/null |
-    while read -r uid namespace name size; do
+    while read -r uid namespace name size class; do
+      [ "$class" = standard ] || continue
       mkdir -p "$state/volumes/$uid"
       chmod 777 "$state/volumes/$uid"
       kubectl apply -f - >/dev/null 2>&1 <<YAML
