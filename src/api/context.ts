@@ -2,7 +2,7 @@
 
 import type { ServerResponse } from 'node:http';
 import type { Logger } from 'pino';
-import type { UnheardCluster } from '../contract/collectors.ts';
+import type { UnheardCluster, Unwatched } from '../contract/collectors.ts';
 import type {
   BackupMade,
   ErasurePlan,
@@ -63,6 +63,8 @@ export interface ApiContext {
   readonly onKubeletProbe: (() => void) | undefined;
   /** The collectors that the leader does not hear. A follower knows of none. */
   readonly unheard: () => readonly UnheardCluster[];
+  /** The clusters whose watcher is not known to work. It is empty unless this logger leads. */
+  readonly unwatched: () => readonly Unwatched[];
   readonly catchUp: CatchUpThrottle;
   readonly chunks: Chunks;
   /** Event streams and long-polls. */
@@ -107,6 +109,8 @@ export interface Sample {
   remoteNodes?: readonly string[];
   /** What the request is, if it comes from a pod for Events. */
   watcher?: 'events' | 'heartbeat';
+  /** The watcher has reported that all its watches work. */
+  isWatching?: true;
 }
 
 declare module 'fastify' {

@@ -49,6 +49,7 @@ export interface ApiOptions {
   readonly metrics: ApiMetrics;
   readonly onKubeletProbe?: () => void;
   readonly unheard?: ApiContext['unheard'];
+  readonly unwatched?: ApiContext['unwatched'];
   readonly metricsText: () => Promise<{ contentType: string; body: string }>;
   readonly version: string;
   /** Null lets everyone call everything. */
@@ -156,6 +157,7 @@ function contextOf(options: ApiOptions): ApiContext {
     metricsText,
     onKubeletProbe: options.onKubeletProbe,
     unheard: options.unheard ?? (() => []),
+    unwatched: options.unwatched ?? (() => []),
     forwarder: new Forwarder(options.leaderTrust ?? (() => null)),
     senders: new Senders(),
     onOversized: (format, count) => metrics.onOversized?.(format, count),

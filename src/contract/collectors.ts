@@ -30,3 +30,29 @@ export interface UnheardCluster {
   readonly isSilent: boolean;
   readonly collectors: readonly Unheard[];
 }
+
+/** A cluster whose watcher has sent no heartbeat with `WATCHING` lately. */
+export interface Unwatched {
+  /** The name of a remote cluster. */
+  readonly cluster?: string;
+  /** False while the leader is too new to tell. */
+  readonly blind: boolean;
+  /** The last such heartbeat, or else the start of the leadership. */
+  readonly since: number;
+}
+
+/** Kubernetes needs about six minutes to replace a watcher whose node is lost. That must raise no warning. */
+const BLIND_WARNING_MS = 10 * 60_000;
+
+export const deservesWarning = ({ blind, since }: Unwatched, nowMs: number): boolean =>
+  blind && nowMs - since >= BLIND_WARNING_MS;
+
+const NAMES_SHOWN = 10;
+
+/** Says why these clusters are blind, and what to do. */
+export function blindnessText(clusters: readonly Unwatched[]): string {
+  const names = clusters.map(({ cluster }) => (cluster ? `the cluster ${cluster}` : 'the local cluster'));
+  const hidden = names.splice(NAMES_SHOWN);
+  if (hidden.length > 0) names.push(`${hidden.length} more`);
+  return `Crashes, stuck pods and failed Jobs may be missing for ${names.join(' and ')}, because the watcher (the pod that collects Events) is down, lacks permissions, or is older than the loggers. An administrator should check the log of that pod, or upgrade its Helm release`;
+}

@@ -79,10 +79,25 @@ export const SEARCH_TROUBLE = object(
     },
     matches: { ...count, description: 'Lines and Events that were counted' },
     complete: { ...flag, description: 'False if rows or causes may be missing. `checked` says why' },
+    unwatched: {
+      type: 'array',
+      description: 'The searched clusters whose watcher is not known to work. Only the leader reports them',
+      items: object(
+        {
+          cluster: { ...text, description: 'The name of a remote cluster. Omitted for the local one' },
+          blind: {
+            ...flag,
+            description: 'Problems of its pods may be missing. False while the leader is too new to tell',
+          },
+          since: time('When its watcher last worked, or else when the leader was elected'),
+        },
+        ['cluster'],
+      ),
+    },
     hints: SEARCH_CHANGES.properties.hints,
     ...SEARCH_PROGRESS.properties,
   },
-  ['hints', 'reachedTime'],
+  ['unwatched', 'hints', 'reachedTime'],
 );
 export interface SearchTrouble extends ValueOf<typeof SEARCH_TROUBLE> {}
 

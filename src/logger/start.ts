@@ -382,13 +382,14 @@ async function serve(
     config.collectedTaints,
   );
   const remoteNodes = remoteNodesCheck(leads, realClock.now);
-  context.health.add(nodes, remoteNodes);
   const collectors = new Collectors({
     epoch: () => (replicated.role.kind === 'leader' ? replicated.role.epoch : null),
     clusters: () => [...(config.collectedNodes === '' ? [] : [null]), ...(access?.tokens().clusters ?? [])],
     localNodes: () => nodes.silences().map(([name]) => name),
+    expectsWatcher: config.expectWatcher,
     dateMs: Date.now,
   });
+  context.health.add(collectors.withWatchers(nodes, 'local'), collectors.withWatchers(remoteNodes, 'remote'));
   storage.runner.start({
     name: 'The list of collectors',
     everyMs: 1000,
@@ -405,9 +406,10 @@ async function serve(
   };
   const onKubeletProbe = (): void => cluster.routing.probed();
   const unheard = () => collectors.unheard();
+  const unwatched = () => collectors.unwatched();
   const api = apiOf(
     context,
-    { onKubeletProbe, unheard, service, searches, backups, eraser, audit },
+    { onKubeletProbe, unheard, unwatched, service, searches, backups, eraser, audit },
     access,
     hear,
   );
@@ -472,6 +474,7 @@ function apiOf(
     readonly audit: Audit;
     readonly onKubeletProbe: () => void;
     readonly unheard: Collectors['unheard'];
+    readonly unwatched: Collectors['unwatched'];
   },
   access: Access | null,
   hear: ApiMetrics['onAppend'],

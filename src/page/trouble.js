@@ -83,12 +83,13 @@ export async function loadTrouble(view, isRenewed, signal) {
     // The rules need a period, and count a day in any case.
     const scope = view.since === 'all' && !view.until ? { ...view, since: '24h' } : view;
     const answer = await summaryOf('trouble', scope, { timeout: '20s', maxAge }, signal);
-    if (answer.matches === 0 && answer.complete) clearTrouble();
+    const isComplete = answer.complete && !answer.unwatched?.some(({ blind }) => blind);
+    if (answer.matches === 0 && isComplete) clearTrouble();
     else
       show({
         title: titleOf(answer),
         note: answer.checked,
-        isComplete: answer.complete,
+        isComplete,
         rows: answer.trouble,
       });
     showHints('trouble', answer.hints?.filter(isCaveat) ?? []);

@@ -132,6 +132,7 @@ export async function startApi(
     limits: { ...LIMITS, ...options.limits },
     hosts: options.hosts ?? null,
     unheard: options.unheard,
+    unwatched: options.unwatched,
     bounds: { timeoutCheckMs: 20, ...options.bounds },
     log: pino(
       { level: 'warn' },

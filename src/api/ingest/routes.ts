@@ -1,7 +1,7 @@
 // The routes for log shippers: lines, and OTLP/HTTP (https://opentelemetry.io/docs/specs/otlp/#otlphttp). Any logger takes them.
 
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
-import { WATCHER_HEARTBEAT } from '../../contract/collectors.ts';
+import { WATCHER_HEARTBEAT, WATCHING } from '../../contract/collectors.ts';
 import { JSON_TYPE, jsonOf, LINES_RESULT, type LinesResult, NDJSON } from '../../contract/index.ts';
 import { remoteTopicOf } from '../../contract/rbac.ts';
 import { type ErrorCode, LoggerError } from '../../errors.ts';
@@ -105,6 +105,7 @@ async function postLogs(
   const sender = headers['dlog-sender']?.toString();
   if (sender?.endsWith('/events')) request.sample.watcher = 'events';
   if (sender?.endsWith(WATCHER_HEARTBEAT)) request.sample.watcher = 'heartbeat';
+  if (request.sample.watcher && sender?.startsWith(WATCHING)) request.sample.isWatching = true;
   function* readNodes(body: Buffer, router: Router): Steps<number> {
     request.sample.remoteNodes = yield* otlp.readNodes(encoding, body, router.main.recordBytes);
     return 0;

@@ -2,6 +2,7 @@
 import { hash } from 'node:crypto';
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import { LRUCache } from 'lru-cache';
+import { blindnessText, type Unwatched } from '../../contract/collectors.ts';
 import { isRemoteTopic, podPlaceOf, remoteTopicOf } from '../../contract/rbac.ts';
 import {
   atLeast,
@@ -45,18 +46,42 @@ export async function answerKeyOf({ question }: TroubleRequest, scope: Scope): P
   return hash('sha256', JSON.stringify([question, 'patterns' in scope, topics]));
 }
 
-/** The leader knows only which collectors are silent now, which says nothing about an earlier `until`. */
-function withUnheard(wanted: TroubleRequest, { topics }: Scope, { unheard }: ApiContext): TroubleRequest {
-  const all = wanted.isPresent ? unheard() : [];
-  if (all.length === 0) return wanted;
+/** The topics of the scope that hold the lines of a remote cluster, or of the local one. */
+function topicsByCluster({ topics }: Scope): (remote?: string | null) => Scope['topics'] | undefined {
   const byCluster = Map.groupBy(topics, ({ name }) =>
     isRemoteTopic(name) ? podPlaceOf(name)?.shared : null,
   );
+  return (remote) => byCluster.get(remote ? remoteTopicOf(remote) : null);
+}
+
+/** The leader knows only which collectors are silent now, which says nothing about an earlier `until`. */
+function withUnheard(wanted: TroubleRequest, scope: Scope, { unheard }: ApiContext): TroubleRequest {
+  const all = wanted.isPresent ? unheard() : [];
+  if (all.length === 0) return wanted;
+  const topicsOf = topicsByCluster(scope);
   const searched = all.flatMap((cluster) => {
-    const own = byCluster.get(cluster.remote && remoteTopicOf(cluster.remote));
+    const own = topicsOf(cluster.remote);
     return own ? { ...cluster, topicIds: own.map(({ topicId }) => topicId) } : [];
   });
   return { ...wanted, output: { ...wanted.output, unheard: searched } };
+}
+
+/** A blind list stays complete, because the alerts about other problems must still resolve. The caller learns only of clusters that it may read. */
+function withUnwatched(answer: SearchTrouble, scope: Scope, all: readonly Unwatched[]): SearchTrouble {
+  if (all.length === 0) return answer;
+  const topicsOf = topicsByCluster(scope);
+  const unwatched = all.filter(({ cluster }) => topicsOf(cluster) !== undefined);
+  const blind = unwatched.filter((one) => one.blind);
+  if (blind.length === 0) return unwatched.length === 0 ? answer : { ...answer, unwatched };
+  const checked = `${blindnessText(blind)}. ${answer.checked}`;
+  return { ...answer, title: titleWithGap(answer), checked, unwatched };
+}
+
+/** For a scope that lacks topics which the caller expects. */
+function withGap(answer: SearchTrouble, { gap }: Scope): SearchTrouble {
+  if (gap === null) return answer;
+  const checked = `${answer.checked} Topics are missing: ${gap.message}`;
+  return { ...answer, title: titleWithGap(answer), checked, complete: false };
 }
 
 async function search(
@@ -109,7 +134,7 @@ const selectionOf = (scope: Scope): string =>
       : ` Only the topics ${scope.patterns.join(', ')} were searched.`
     : '';
 
-/** For a search that lacks topics. The title of an incomplete search says already that there may be more. */
+/** For a list that may lack rows. The title of an incomplete search says already that there may be more. */
 function titleWithGap({ title, trouble, complete }: SearchTrouble): string {
   if (!trouble.some(({ ended }) => ended === undefined)) return TROUBLE_UNKNOWN;
   return complete ? atLeast(title) : title;
@@ -153,8 +178,6 @@ export function troubleHandlerOf(context: ApiContext) {
     };
     throwIfRevoked(left);
     reply.header('cache-control', 'no-store');
-    if (scope.gap === null) return answer;
-    const checked = `${answer.checked} Topics are missing: ${scope.gap.message}`;
-    return { ...answer, title: titleWithGap(answer), checked, complete: false };
+    return withUnwatched(withGap(answer, scope), scope, wanted.isPresent ? context.unwatched() : []);
   };
 }

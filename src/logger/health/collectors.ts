@@ -1,7 +1,8 @@
 // Remembers when the leader last heard each collector, for the trouble list. Only collectors with a heartbeat can be missed.
 import type { Sample } from '../../api/index.ts';
-import { CURRENT_MS, type Unheard, type UnheardCluster } from '../../contract/collectors.ts';
+import { blindnessText, CURRENT_MS, deservesWarning, type Unheard, type UnheardCluster, type Unwatched } from '../../contract/collectors.ts';
 import { REMOTE_NODES_MAX } from '../../limits.ts';
+import type { Check } from './checks.ts';
 
 /** A node's collector sends a heartbeat every minute, and the pod for Events more often. */
 const SILENT_MS = 90_000;
@@ -56,6 +57,8 @@ class Cluster {
   #listed: readonly string[] | null = null;
   /** Senders without a heartbeat: other shippers, and a local pod for Events before 0.12.0. */
   readonly #hasOthers = { lines: false, events: false };
+  /** When the watcher last reported that all its watches work. */
+  #watchedMs: number | null = null;
 
   constructor(startMs: number) {
     this.#startMs = startMs;
@@ -69,7 +72,8 @@ class Cluster {
     this.#listed = names;
   }
 
-  hear({ node, remoteNode, remoteNodes, watcher }: Sample, nowMs: number): void {
+  hear({ node, remoteNode, remoteNodes, watcher, isWatching }: Sample, nowMs: number): void {
+    if (isWatching) this.#watchedMs = nowMs;
     const name = node || remoteNode;
     if (remoteNodes) this.list(remoteNodes, nowMs);
     if (name) this.#hearNode(name, nowMs);
@@ -84,6 +88,13 @@ class Cluster {
       this.#nodes.set(name, new Contact(this.#startMs));
     this.#nodes.get(name)?.hear(nowMs);
     this.#anyNode.hear(nowMs);
+  }
+
+  /** A cluster has a watcher if its configuration says so (`isExpected`), or if this leader has heard one. */
+  unwatchedAt(nowMs: number, isExpected: boolean): Omit<Unwatched, 'cluster'> | null {
+    const since = this.#watchedMs ?? this.#startMs;
+    if (nowMs - since <= SILENT_MS) return this.#watchedMs === null ? { blind: false, since } : null;
+    return isExpected || this.#watcher.isKnown ? { blind: true, since } : null;
   }
 
   unheardAt(nowMs: number): Omit<UnheardCluster, 'remote'> {
@@ -112,6 +123,8 @@ export interface CollectorsParts {
   readonly clusters: () => readonly (string | null)[];
   /** The local nodes that have a collector. It is empty until Kubernetes has listed them. */
   readonly localNodes: () => readonly string[];
+  /** See DLOG_EXPECT_WATCHER. */
+  readonly expectsWatcher: boolean;
   readonly dateMs: () => number;
 }
 
@@ -154,5 +167,27 @@ export class Collectors {
       const found = this.#clusterOf(remote)?.unheardAt(this.#parts.dateMs());
       return found?.collectors.length ? { remote, ...found } : [];
     });
+  }
+
+  unwatched(): Unwatched[] {
+    const { clusters, expectsWatcher, dateMs } = this.#parts;
+    const remotes = clusters().filter((one) => one !== null);
+    return [...(expectsWatcher ? [null] : []), ...remotes].flatMap((remote) => {
+      const found = this.#clusterOf(remote)?.unwatchedAt(dateMs(), remote === null);
+      return found ? { ...(remote !== null && { cluster: remote }), ...found } : [];
+    });
+  }
+
+  /** Makes a check for silent nodes also report the blind clusters: the local one, or the remote ones. */
+  withWatchers(check: Check, place: 'local' | 'remote'): Check {
+    const find = async (): Promise<string | null> => {
+      const ofNodes = await check.find();
+      const blind = this.unwatched().filter(
+        (one) => (one.cluster ? 'remote' : 'local') === place && deservesWarning(one, this.#parts.dateMs()),
+      );
+      if (blind.length === 0) return ofNodes;
+      return ofNodes === null ? blindnessText(blind) : `${ofNodes}. ${blindnessText(blind)}`;
+    };
+    return { ...check, find };
   }
 }
