@@ -91,6 +91,7 @@ export async function startApi(
     port?: number;
     hosts?: readonly string[];
     unheard?: Parameters<typeof createApi>[0]['unheard'];
+    unwatched?: Parameters<typeof createApi>[0]['unwatched'];
     /** Replaces a new, lone one. */
     logger?: TestLogger;
   } = {},

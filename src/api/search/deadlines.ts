@@ -16,7 +16,7 @@ export const DEADLINES = {
   /** For the rows of a ranking, which are read after its last slice. They get this time beyond that slice and beyond the timeout. */
   rankedRows: { overtimeMs: 1000 },
   context: (timeoutMs: number) => ({ lateMs: timeoutMs }),
-  /** This search ends by itself at its timeout, unless a step waits for the bucket. */
+  /** This search ends by itself at its timeout, unless a step waits for the bucket. Its time counts from when the thread has opened it. */
   trouble: (timeoutMs: number) => ({ abortMs: timeoutMs + 1000 }),
   /** The work for hints is bounded. This limits the wait for them on a busy logger. */
   hints: { abortMs: 8000 },

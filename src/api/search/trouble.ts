@@ -11,6 +11,7 @@ import {
   TROUBLE_UNKNOWN,
   type TroubleRow,
 } from '../../contract/trouble.ts';
+import { LoggerError } from '../../errors.ts';
 import { mapInTurns } from '../../lib/turns.ts';
 import type { ApiContext } from '../context.ts';
 import { throwIfRevoked, within } from '../reading/readers.ts';
@@ -84,27 +85,37 @@ function withGap(answer: SearchTrouble, { gap }: Scope): SearchTrouble {
   return { ...answer, title: titleWithGap(answer), checked, complete: false };
 }
 
+/** A logger with too many long searches stops this one halfway. The rows that it has found by then must still reach the alert sender. */
+async function answerOf(run: SearchRun, inTime: AbortSignal): Promise<SearchTrouble> {
+  let refusal: LoggerError | null = null;
+  try {
+    await run.advance(inTime);
+  } catch (error) {
+    if (!(error instanceof LoggerError) || error.code !== 'too-many-requests') throw error;
+    refusal = error;
+  }
+  const answer = { ...(await run.aggregation()), ...run.progress } as SearchTrouble;
+  if (refusal === null) return answer;
+  if (answer.trouble.length === 0) throw refusal;
+  return { ...answer, checked: `${answer.checked} The logger runs too many long searches.`, complete: false };
+}
+
 async function search(
   { searches }: ApiContext,
   scope: Scope,
   wanted: TroubleRequest,
   left: AbortSignal,
 ): Promise<SearchTrouble> {
-  const inTime = within(DEADLINES.trouble(wanted.timeoutMs).abortMs, left);
   using run = await SearchRun.begin(searches, scope, wanted);
-  await run.advance(inTime);
-  const answer = { ...(await run.aggregation()), ...run.progress } as SearchTrouble;
-  const found = await hintsOf(
-    searches,
-    scope,
-    wanted,
-    { isEmpty: answer.matches === 0, hasDoubts: run.hasDoubts },
-    inTime,
-  );
+  // The clock starts here, as the thread's does. A busy logger could otherwise use up the time before it has read any verdict.
+  const inTime = within(DEADLINES.trouble(wanted.timeoutMs).abortMs, left);
+  const answer = await answerOf(run, inTime);
+  const outcome = { isEmpty: answer.matches === 0 && answer.trouble.length === 0, hasDoubts: run.hasDoubts };
+  const found = await unlessAborted(hintsOf(searches, scope, wanted, outcome, inTime), inTime);
   const deletions = await deletionsOf(searches, scope, wanted, inTime);
   const { sinceMs } = wanted.output.period;
   const hints = [
-    ...(found.hints ?? []),
+    ...(found?.hints ?? []),
     ...deletionHints(deletions.filter(({ timeMs }) => timeMs > sinceMs)),
   ];
   const trouble = answer.trouble.map((row) => afterDeletions(row, deletions, sinceMs));

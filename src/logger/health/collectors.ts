@@ -1,6 +1,13 @@
 // Remembers when the leader last heard each collector, for the trouble list. Only collectors with a heartbeat can be missed.
 import type { Sample } from '../../api/index.ts';
-import { blindnessText, CURRENT_MS, deservesWarning, type Unheard, type UnheardCluster, type Unwatched } from '../../contract/collectors.ts';
+import {
+  blindnessText,
+  CURRENT_MS,
+  deservesWarning,
+  type Unheard,
+  type UnheardCluster,
+  type Unwatched,
+} from '../../contract/collectors.ts';
 import { REMOTE_NODES_MAX } from '../../limits.ts';
 import type { Check } from './checks.ts';
 
