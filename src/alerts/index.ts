@@ -4,7 +4,7 @@ export { Alertmanager } from './alertmanager.ts';
 export { Identity } from './identity.ts';
 export { Journal } from './journal.ts';
 export type { Policy } from './ledger.ts';
-export { Lists } from './lists.ts';
+export { Lists, patienceMsOf } from './lists.ts';
 export { Matches } from './matches.ts';
 export { createSenderMetrics, type SenderMetrics } from './metrics.ts';
 export { Selection } from './selection.ts';

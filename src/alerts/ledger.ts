@@ -1,14 +1,17 @@
 // Decides which alerts fire. An alert ends only on evidence that its problem has ended, and keeps its labels until then.
 // Time is counted in rounds, each of which has one trouble list or a failed search.
-import { PATIENCE_MS } from '../contract/pod-states.ts';
+import { deservesWarning, type Unwatched } from '../contract/collectors.ts';
 import { TROUBLE_KINDS, type TroubleRow, URGENCIES } from '../contract/trouble.ts';
 import { grouped } from '../lib/text.ts';
 import {
   type Alert,
   adoptedOf,
+  BLIND_ALERT,
+  blindAlertOf,
   type Content,
   CUT_ALERT,
   cutAlertOf,
+  isVerdict,
   type Names,
   namesOf,
   type Row,
@@ -27,19 +30,16 @@ const SKEW_MS = 30_000;
 export const ROUNDS = {
   /** An alert ends when so many lists in a row lack its problem. */
   ending: 2,
-  /** After an outage the collectors have a backlog. Up to this many lists then end no alert, and start none for an old problem. */
+  /** After an outage the collectors have a backlog. Up to this many lists then end no alert, and start none for a silence. */
   recovery: 4,
   /** Between two crashes, a workload's row may show a lesser problem, or one that is not urgent yet. The kubelet restarts a container well within this time. */
   fading: 30,
-  /** So many incomplete lists in a row count as a cut list. */
+  /** So many rounds in a row without a whole list count as a cut list. */
   incomplete: 10,
 } as const;
 
-/** A problem that is older when it is first listed comes from late lines, and the lines that end it may be just behind. */
-const FRESH_MS = 2 * 60_000;
-
-/** The line that says that a workload is down may be stored this much later than its stuck pods become a warning. */
-const OUTAGE_LAG_MS = 60_000;
+/** The rounds of an overloaded logger are slow, so this time without a whole list counts like `ROUNDS.incomplete`. */
+const INCOMPLETE_MS = 5 * 60_000;
 
 /** Each round begins this many suspects further down the list. */
 const SUSPECTS_STEP = 10;
@@ -65,23 +65,24 @@ interface Firing {
 
 const workloadKeyOf = (names: Names): string => JSON.stringify(namesOf(names));
 /** A workload has one alert of each class. A warning about its lines, which may be silenced, must not hide one about its pods. */
-const classOf = (severity = '', kind = ''): string =>
-  severity === 'warning' && kind !== 'crash' && kind !== 'kubernetes' ? 'lines' : severity;
+const classOf = (severity = '', kind?: string): string =>
+  severity === 'warning' && !isVerdict(kind) ? 'lines' : severity;
 const keyOf = (names: Names, severity?: string, kind?: string): string =>
   `${classOf(severity, kind)} ${workloadKeyOf(names)}`;
-const keyOfAlert = ({ labels }: Content): string =>
-  labels.alertname === CUT_ALERT ? CUT_ALERT : keyOf(labels, labels.severity, labels.kind);
+const isAboutList = ({ labels }: Content): boolean =>
+  labels.alertname === CUT_ALERT || labels.alertname === BLIND_ALERT;
+const listKeyOf = (alertname = '', cluster = ''): string => `${alertname} ${cluster}`;
+function keyOfAlert(content: Content): string {
+  const { labels } = content;
+  return isAboutList(content)
+    ? listKeyOf(labels.alertname, labels.cluster)
+    : keyOf(labels, labels.severity, labels.kind);
+}
 const rankOf = (kind = ''): number => (TROUBLE_KINDS as readonly string[]).indexOf(kind);
 
 function hides(row: Row, { kind, severity = '' }: Texts): boolean {
   const excess = URGENCIES.indexOf(row.urgency) - (URGENCIES as readonly string[]).indexOf(severity);
   return excess > 0 || (excess === 0 && rankOf(row.kind) < rankOf(kind));
-}
-
-/** Such a warning waits, so that an outage gives one notification instead of two. */
-function mayTurnCritical({ kind, urgency, since }: Row, nowMs: number): boolean {
-  const overdueMs = nowMs - since - PATIENCE_MS;
-  return kind === 'kubernetes' && urgency === 'warning' && overdueMs >= 0 && overdueMs < OUTAGE_LAG_MS;
 }
 
 export class Ledger {
@@ -96,7 +97,8 @@ export class Ledger {
   #round = 0;
   #failedRounds = 0;
   #recoveredRound = 0;
-  #incompleteLists = 0;
+  /** The rounds since the last whole list, and the time of the first. */
+  #incomplete: { rounds: number; readonly sinceMs: number } | null = null;
 
   constructor(policy: Policy) {
     this.#policy = policy;
@@ -104,7 +106,12 @@ export class Ledger {
 
   /** The number of workload alerts. */
   get size(): number {
-    return this.#firing.size - Number(this.#firing.has(CUT_ALERT));
+    return this.#workloadAlerts().length;
+  }
+
+  /** Whether an alert has started that no delivery has taken yet. */
+  get hasUnsent(): boolean {
+    return this.#firing.values().some(({ isSent }) => !isSent);
   }
 
   get #sizeMax(): number {
@@ -129,8 +136,8 @@ export class Ledger {
     }
   }
 
-  /** A round without a list. Every alert goes on. */
-  hold(): void {
+  /** A round without a list. Every alert goes on. `reason` must have no log text. */
+  hold(reason: string, nowMs: number): void {
     this.#round += 1;
     // A single failure is no outage. Otherwise occasional timeouts could keep every alert from ending.
     this.#recoveredRound = Math.max(
@@ -140,6 +147,17 @@ export class Ledger {
     this.#failedRounds += 1;
     this.#listed ??= new Set();
     for (const alert of this.#firing.values()) alert.isDue = true;
+    if (!this.#countIncomplete(nowMs)) return;
+    const description = `The sender cannot fetch the trouble list (${reason}). Check its log, and run dlog health.`;
+    this.#raise(cutAlertOf(description, this.#policy), nowMs);
+  }
+
+  /** Counts a round without a whole list. Returns whether that has lasted long enough for a warning. */
+  #countIncomplete(nowMs: number): boolean {
+    this.#incomplete ??= { rounds: 0, sinceMs: nowMs };
+    this.#incomplete.rounds += 1;
+    const { rounds, sinceMs } = this.#incomplete;
+    return rounds >= ROUNDS.incomplete || nowMs - sinceMs >= INCOMPLETE_MS;
   }
 
   /** A round with the list of all workloads. */
@@ -151,15 +169,35 @@ export class Ledger {
     this.#suspects = list.suspects;
     this.#review(list, this.#workloadAlerts(), nowMs);
     const isFull = this.#startFor(list.rows, nowMs) > 0 || this.#lacksRoomFor(list.suspects);
-    this.#incompleteLists = list.isWhole ? 0 : this.#incompleteLists + 1;
-    const cut = this.#firing.get(CUT_ALERT);
-    if (isFull || list.isCut || this.#incompleteLists >= ROUNDS.incomplete) {
+    if (list.isWhole) this.#incomplete = null;
+    const staysIncomplete = !list.isWhole && this.#countIncomplete(nowMs);
+    const cut = this.#firing.get(listKeyOf(CUT_ALERT));
+    if (isFull || list.isCut || staysIncomplete) {
       const description = `${list.description} The limit is ${grouped(this.#policy.limit)} alerts of each severity.`;
-      const content = cutAlertOf(description, this.#policy);
-      if (cut === undefined) this.#start(CUT_ALERT, content, nowMs);
-      else this.#confirm(cut, content);
+      this.#raise(cutAlertOf(description, this.#policy), nowMs);
     } else if (cut !== undefined && list.isWhole) this.#miss(cut, ROUNDS.ending, nowMs);
     else if (cut !== undefined) cut.isDue = true;
+    this.#reviewWatchers(list.unwatched ?? [], nowMs);
+  }
+
+  /** A new leader counts the blind time from its own start, so an alert goes on for as long as its cluster is listed at all. */
+  #reviewWatchers(unwatched: readonly Unwatched[], nowMs: number): void {
+    for (const alert of this.#firing.values()) {
+      const { alertname, cluster } = alert.content.labels;
+      if (alertname !== BLIND_ALERT) continue;
+      if (unwatched.some((one) => one.cluster === cluster)) this.#confirm(alert, alert.content);
+      else this.#miss(alert, ROUNDS.ending, nowMs);
+    }
+    for (const one of unwatched)
+      if (deservesWarning(one, nowMs)) this.#raise(blindAlertOf(one, this.#policy), nowMs);
+  }
+
+  /** Starts or continues an alert about the list itself. */
+  #raise(content: Content, nowMs: number): void {
+    const key = keyOfAlert(content);
+    const known = this.#firing.get(key);
+    if (known === undefined) this.#start(key, content, nowMs);
+    else this.#confirm(known, content);
   }
 
   /**
@@ -211,7 +249,7 @@ export class Ledger {
   }
 
   #workloadAlerts(): Firing[] {
-    return [...this.#firing].flatMap(([key, alert]) => (key === CUT_ALERT ? [] : alert));
+    return [...this.#firing.values()].filter(({ content }) => !isAboutList(content));
   }
 
   #review({ rows, isWhole }: List, alerts: readonly Firing[], nowMs: number): void {
@@ -237,9 +275,10 @@ export class Ledger {
     const counts = this.#countsBySeverity();
     let leftOut = 0;
     for (const row of rows) {
-      if (!this.#needsAlert(row) || mayTurnCritical(row, nowMs)) continue;
+      if (!this.#needsAlert(row)) continue;
+      // Only a silence rests on missing lines, which may still be in a collector's backlog.
       const isConfirmed = this.#isRecovered && (this.#listedBefore?.has(workloadKeyOf(row)) ?? true);
-      if (row.since < nowMs - FRESH_MS && !isConfirmed) continue;
+      if (row.kind === 'silence' && !isConfirmed) continue;
       const severity = row.urgency;
       const count = counts.get(severity) ?? 0;
       counts.set(severity, count + 1);

@@ -1,12 +1,12 @@
-// Fetches the trouble list for the alert sender.
-import type { LogClient, SearchOptions, SearchTrouble } from '../client/index.ts';
+// Fetches the trouble list for the alert sender. An overloaded logger may manage only one search in a round, so a list needs no other.
+import type { LogClient, SearchTrouble } from '../client/index.ts';
+import type { Unwatched } from '../contract/collectors.ts';
 import { isRemoteTopic, podPlaceOf, remoteTopicOf } from '../contract/rbac.ts';
 import { TROUBLE_PARAMETERS } from '../contract/trouble.ts';
-import { messageOf } from '../errors.ts';
 import { deadlineSignal } from '../lib/deadline.ts';
 import { selects } from '../security/index.ts';
 import type { Names, Row } from './alert.ts';
-import { type Selection, selectorOf, termOf } from './selection.ts';
+import { type Selection, selectorOf } from './selection.ts';
 
 export interface List {
   /** The ongoing problems, the worst first. */
@@ -18,12 +18,19 @@ export interface List {
   /** A workload without a row is known to have no problem. */
   readonly isWhole: boolean;
   readonly description: string;
+  readonly unwatched?: readonly Unwatched[] | undefined;
 }
 
 /** The share of the timeout for the search itself. The rest is for finding the leader. */
 const SEARCH_SHARE = 0.8;
+/** An overloaded logger responds long after the search's timeout. A late list is worth more than another attempt, which would be as late. */
+export const patienceMsOf = (timeoutMs: number): number => 4 * timeoutMs;
+/** New alerts wait this long for the names of the topics, and are then sent without their cause. */
+const TOPICS_MS = 7000;
+/** It is always true, but makes each row name its cluster even if the list covers only one. A label must not change when a second one appears. */
+const ANY_CLUSTER = 'cluster:* OR NOT cluster:*';
 /** A query has up to 4,096 characters and 128 terms. Each workload takes four terms, and the selection gets the rest. */
-const RECHECK_MAX = { workloads: 20, characters: 4000 } as const;
+const RECHECK_MAX = { workloads: 20, characters: 3950 } as const;
 
 /** The remote cluster whose lines a topic holds. */
 export const remoteClusterOf = (topic = ''): string | undefined =>
@@ -31,7 +38,7 @@ export const remoteClusterOf = (topic = ''): string | undefined =>
 
 /** A prefix leaves out the topics that the token cannot read, so a lost permission would look like the end of every problem. */
 export async function requireReadable(
-  client: LogClient,
+  client: Pick<LogClient, 'topics'>,
   topics: readonly string[],
   signal: AbortSignal,
 ): Promise<void> {
@@ -40,57 +47,69 @@ export async function requireReadable(
     throw new Error(`no topic that the token can read matches ${topics.join(', ')}`);
 }
 
+type Client = Pick<LogClient, 'searchTrouble' | 'topics'>;
+
+const allOf = (...parts: readonly string[]): string =>
+  parts.flatMap((part) => (['', '*'].includes(part.trim()) ? [] : `(${part})`)).join(' AND ');
+
+/** A cause from the watcher has no example, so only the names of the topics show whether its cluster is a remote one. Without them, any may be. */
+function withRemote(row: Row, remotes: readonly string[] | null): Row {
+  const { cluster, example } = row;
+  const suspected = remotes === null ? (cluster ?? '') : remotes.find((one) => one === (cluster ?? one));
+  const remote = example?.topic === undefined ? suspected : remoteClusterOf(example.topic);
+  return remote === undefined ? row : { ...row, remote };
+}
+
 export class Lists {
-  readonly #client: LogClient;
+  readonly #client: Client;
   readonly #selection: Selection;
   readonly #timeoutMs: number;
   readonly #stop: AbortSignal;
 
-  constructor(client: LogClient, selection: Selection, timeoutMs: number, stop: AbortSignal) {
+  constructor(client: Client, selection: Selection, timeoutMs: number, stop: AbortSignal) {
     this.#client = client;
     this.#selection = selection;
     this.#timeoutMs = timeoutMs;
     this.#stop = stop;
   }
 
-  #deadline(): AbortSignal {
-    return AbortSignal.any([this.#stop, deadlineSignal(this.#timeoutMs)]);
+  #deadline(ms: number): AbortSignal {
+    return AbortSignal.any([this.#stop, deadlineSignal(ms)]);
   }
 
   /** The list of all selected workloads. */
   async all(): Promise<List> {
-    const { query, topics } = this.#selection;
-    const found = await this.#search(query);
-    if (found.matches === 0) await requireReadable(this.#client, topics, this.#deadline());
-    return await this.#listOf(found, query);
+    const found = await this.#search('', patienceMsOf(this.#timeoutMs));
+    if (found.matches === 0 && found.trouble.length === 0)
+      await requireReadable(this.#client, this.#selection.topics, this.#deadline(this.#timeoutMs));
+    return await this.#listOf(found);
   }
 
-  /** The list of as many of these workloads as fit into a query, beginning with the first. */
+  /** The list of as many of these workloads as fit into a query, beginning with the first. The next round waits for it, so it is not patient. */
   async only<Workload extends Names>(wanted: readonly Workload[]): Promise<[List, Workload[]]> {
     let characters = this.#selection.query.length;
     const asked = wanted.slice(0, RECHECK_MAX.workloads).filter((one) => {
       characters += selectorOf(one).length;
       return characters <= RECHECK_MAX.characters;
     });
-    const parts = [this.#selection.query, asked.map(selectorOf).join(' OR ')];
-    const query = parts.flatMap((part) => (part.trim() === '' ? [] : `(${part})`)).join(' AND ');
-    return [await this.#listOf(await this.#search(query), query), asked];
+    const found = await this.#search(asked.map(selectorOf).join(' OR '), this.#timeoutMs);
+    return [await this.#listOf(found), asked];
   }
 
-  #search(query: string): Promise<SearchTrouble> {
+  #search(workloads: string, waitMs: number): Promise<SearchTrouble> {
     return this.#client.searchTrouble({
-      query,
+      query: allOf(this.#selection.query, workloads, ANY_CLUSTER),
       topics: this.#selection.topics,
       limit: TROUBLE_PARAMETERS.limit.max,
       // On a logger that is cut off from the others, all problems would seem to end.
       linearizable: true,
       timeoutMs: SEARCH_SHARE * this.#timeoutMs,
-      signal: this.#deadline(),
+      signal: this.#deadline(waitMs),
     });
   }
 
-  async #listOf(found: SearchTrouble, query: string): Promise<List> {
-    const { trouble, troubleCount, complete, title, checked } = found;
+  async #listOf(found: SearchTrouble): Promise<List> {
+    const { trouble, troubleCount, complete, title, checked, unwatched } = found;
     const ongoing = trouble
       .filter((row) => row.ended === undefined && this.#selection.includes(row))
       .map(
@@ -98,8 +117,12 @@ export class Lists {
       );
     // Problems that have ended come last.
     const isCut = troubleCount > trouble.length && trouble.at(-1)?.ended === undefined;
-    const namesClusters = [...trouble, ...found.events].some(({ cluster }) => cluster !== undefined);
-    const rows = await this.#withRemote(namesClusters ? ongoing : await this.#withCluster(ongoing, query));
+    const remotes = ongoing.length === 0 ? [] : await this.#remotes();
+    const clusters = new Set([...trouble, ...found.events].map(({ cluster }) => cluster));
+    const isOnlyCluster = clusters.size === 1 && remotes?.length === 0;
+    const rows = ongoing.map((row) =>
+      withRemote({ ...row, ...(isOnlyCluster && { isOnlyCluster }) }, remotes),
+    );
     const isExamined = ({ cause }: Row): boolean => complete || cause !== undefined;
     return {
       rows: rows.filter(isExamined),
@@ -107,45 +130,14 @@ export class Lists {
       isCut,
       isWhole: complete && !isCut,
       description: `${title}. ${checked}`,
+      unwatched,
     };
   }
 
-  /** A cause from the state of a pod has no example, so only the names of the topics show whether its cluster is a remote one. */
-  async #withRemote(rows: readonly Row[]): Promise<Row[]> {
-    const isUnknown = ({ cause, example }: Row): boolean =>
-      cause !== undefined && example?.topic === undefined;
-    const topics = rows.some(isUnknown) ? await this.#client.topics({ signal: this.#deadline() }) : [];
-    const remotes = new Set(topics.flatMap(({ name }) => remoteClusterOf(name) ?? []));
-    return rows.map((row) => {
-      // Without its cluster, a row may be from any.
-      const suspected = [...remotes].find((one) => one === (row.cluster ?? one));
-      const remote = isUnknown(row) ? suspected : remoteClusterOf(row.example?.topic);
-      return remote === undefined ? row : { ...row, remote };
-    });
-  }
-
-  /** Rows name their cluster only if the list covers several. A label must not change when a second cluster begins to send lines. */
-  async #withCluster(rows: readonly Row[], query: string): Promise<readonly Row[]> {
-    const sample = rows.find(({ example }) => example !== undefined) ?? rows[0];
-    if (sample === undefined) return rows;
-    const cluster = await this.#clusterOf(sample, query).catch((cause: unknown) => {
-      throw new Error(`the cluster of the rows is unknown: ${messageOf(cause)}`, { cause });
-    });
-    if (!cluster) return rows;
-    const term = termOf('cluster', cluster);
-    return rows.map((row) => ({ ...row, cluster, isOnlyCluster: true, query: `${term} AND ${row.query}` }));
-  }
-
-  /** Reads one line of the row. Searches leave out pod states, so a row may have none, and then any line of the list has to do. */
-  async #clusterOf({ example, query }: Row, ofList: string): Promise<string | undefined> {
-    const common = { topics: this.#selection.topics, since: '24h', limit: 1, linearizable: true };
-    const searches: SearchOptions[] = [{ query: `${query} AND NOT cluster:*` }, { query }, { query: ofList }];
-    if (example?.topic)
-      searches.unshift({ query, topics: [example.topic], since: example.time, until: example.time + 1 });
-    const signal = this.#deadline();
-    for (const search of searches)
-      for await (const { records } of this.#client.search({ ...common, ...search, signal }))
-        if (records[0] !== undefined) return records[0].source?.cluster;
-    return undefined;
+  /** The remote clusters that have a topic. Null if the loggers do not name them in time. */
+  async #remotes(): Promise<string[] | null> {
+    const signal = this.#deadline(Math.min(this.#timeoutMs, TOPICS_MS));
+    const topics = await this.#client.topics({ signal }).catch(() => null);
+    return topics?.flatMap(({ name }) => remoteClusterOf(name) ?? []) ?? null;
   }
 }

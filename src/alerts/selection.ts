@@ -6,8 +6,6 @@ export type Names = { readonly [Name in 'cluster' | 'namespace' | 'workload']?: 
 
 /** While a node is drained, the loggers and the Consul servers report the member that is missing. */
 const MAINTENANCE_MS = 15 * 60_000;
-/** A pod with a local volume waits for its node, and then needs a while to become ready. All of that counts as one problem. */
-const WAITING = /^(?:cannot be scheduled|cannot start|is not ready|fails its probe|has no ready pod)/;
 const OWN_SUFFIXES = ['', '-consul', '-collector', '-events', '-producer'];
 
 export const termOf = (field: string, value: string): string =>
@@ -96,7 +94,9 @@ export class Selection {
   mayBeMaintenance({ namespace, workload, kind, problem, since }: TroubleRow, nowMs: number): boolean {
     const [ownNamespace, name] = this.#loggers;
     const isOwn = namespace === ownNamespace && OWN_SUFFIXES.some((end) => workload === name + end);
-    const isExpected = kind === 'errors' || WAITING.test(problem);
+    // A pod with a local volume waits for its node, and then needs a while to become ready. No drain makes it crash.
+    const isWaiting = kind === 'kubernetes' && problem !== 'keeps restarting';
+    const isExpected = kind === 'errors' || isWaiting;
     return isOwn && isExpected && nowMs - since < MAINTENANCE_MS;
   }
 }

@@ -63,7 +63,7 @@ export class Sender {
     return [...this.#deliveries.map((delivery) => delivery.sendAgain()), ...searched];
   }
 
-  /** No alert can start or be adopted before this has succeeded. */
+  /** No alert about a workload can start or be adopted before this has succeeded. */
   async #identify(): Promise<boolean> {
     const { identity, searches = [], metrics } = this.#parts;
     try {
@@ -80,7 +80,8 @@ export class Sender {
 
   #hold(error: unknown): void {
     const { journal, metrics } = this.#parts;
-    this.#ledger.hold();
+    // The message of an error could quote log text.
+    this.#ledger.hold(error instanceof ClientError ? error.code : 'no-answer', Date.now());
     this.#searches.loggersWork = false;
     metrics.searching.set(0);
     metrics.searchFailures.inc();
@@ -112,6 +113,8 @@ export class Sender {
   async #recheck(): Promise<void> {
     const unchecked = this.#ledger.unchecked();
     if (unchecked.length === 0) return;
+    // The recheck can take as long as the list, and new alerts must not wait for it.
+    if (this.#ledger.hasUnsent) for (const delivery of this.#deliveries) void delivery.sendAgain();
     try {
       const [list, asked] = await this.#parts.lists.only(unchecked);
       this.#ledger.recheck(list, asked, Date.now());

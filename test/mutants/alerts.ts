@@ -27,12 +27,6 @@ const whole = { tests: ['test/integration/cli/alert-sender.test.ts'] };
 
 export const ALERT_MUTANTS = mutantsOf({
   'alerts: a logger that is cut off gives the list': [LISTS, '      linearizable: true,\n', '', whole],
-  'alerts: a logger that is cut off names the cluster': [
-    LISTS,
-    'limit: 1, linearizable: true',
-    'limit: 1',
-    lists,
-  ],
   'alerts: a lost permission ends all alerts': [LISTS, 'found.matches === 0', 'false', lists],
   'alerts: any readable topic counts as a permission': [LISTS, 'selects(topics, name)', 'name', lists],
   'alerts: an incomplete list counts as whole': [LISTS, 'complete && !isCut', '!isCut', lists],
@@ -45,22 +39,25 @@ export const ALERT_MUTANTS = mutantsOf({
   ],
   'alerts: a problem that has ended alerts': [LISTS, 'row.ended === undefined && ', '', lists],
   'alerts: a row that was not examined alerts': [LISTS, 'complete || cause !== undefined', 'true', lists],
-  'alerts: a failed search for the cluster drops the label': [
-    LISTS,
-    'throw new Error(`the cluster',
-    'void new Error(`the cluster',
-    lists,
+  'alerts: the only cluster has no label': [LISTS, 'workloads, ANY_CLUSTER)', 'workloads)', lists],
+  'alerts: without the topics, a remote cause is sent': [LISTS, "(cluster ?? '')", 'undefined', lists],
+  'alerts: a search has no deadline': [LISTS, ', deadlineSignal(ms)]', ']', lists],
+  'alerts: a new alert waits for the recheck': [SENDER, 'this.#ledger.hasUnsent', 'false', sender],
+  'alerts: a failover ends the warning about a blind cluster': [
+    LEDGER,
+    'one.cluster === cluster',
+    'one.blind && one.cluster === cluster',
+    ledger,
   ],
-  'alerts: one cluster is given to the rows of several': [
-    LISTS,
-    'namesClusters ? ongoing :',
-    'false ? ongoing :',
-    lists,
+  'alerts: failed searches raise no warning': [
+    LEDGER,
+    '!this.#countIncomplete(nowMs)) return',
+    'true) return',
+    ledger,
   ],
-  'alerts: a search has no deadline': [LISTS, ', deadlineSignal(this.#timeoutMs)]', ']', lists],
   'alerts: a recheck has too many terms': [LISTS, '.slice(0, RECHECK_MAX.workloads)', '', lists],
   'alerts: a recheck has too many characters': [LISTS, 'characters <= RECHECK_MAX.characters', 'true', lists],
-  'alerts: a recheck ignores the selection': [LISTS, '[this.#selection.query, asked', '[asked', lists],
+  'alerts: a recheck ignores the selection': [LISTS, 'allOf(this.#selection.query, ', 'allOf(', lists],
   'alerts: a name can change the query of a recheck': [
     SELECTION,
     "value.replace(/[\"\\\\]/g, '\\\\$&')",
@@ -68,7 +65,7 @@ export const ALERT_MUTANTS = mutantsOf({
     lists,
   ],
 
-  'alerts: a failed search lets alerts expire': [SENDER, '    this.#ledger.hold();\n', '', sender],
+  'alerts: a failed search lets alerts expire': [SENDER, 'this.#ledger.hold(', 'void String(', sender],
   'alerts: an invalid selection is retried forever': [
     SENDER,
     "error.code === 'invalid-query'",
@@ -237,8 +234,8 @@ export const ALERT_MUTANTS = mutantsOf({
   ],
   'alerts: separate incomplete lists add up': [
     LEDGER,
-    'list.isWhole ? 0 : this',
-    'list.isWhole ? this.#incompleteLists : this',
+    '    if (list.isWhole) this.#incomplete = null;\n',
+    '',
     ledger,
   ],
   'alerts: separate absences add up': [LEDGER, '    alert.absences = 0;\n', '', ledger],
@@ -261,13 +258,8 @@ export const ALERT_MUTANTS = mutantsOf({
   'alerts: a label is not read back as it was sent': [ALERT, 'workload.toWellFormed()', 'workload', ledger],
   'alerts: a cause has any length': [ALERT, 'text.length > TEXT_CHARS_MAX', 'false', ledger],
 
-  'alerts: a remote cause is sent': [LISTS, 'remoteClusterOf(row.example?.topic)', 'undefined', whole],
-  'alerts: the state of a remote pod is sent': [
-    LISTS,
-    'isUnknown(row) ? suspected :',
-    'isUnknown(row) ? undefined :',
-    whole,
-  ],
+  'alerts: a remote cause is sent': [LISTS, 'remoteClusterOf(example.topic)', 'undefined', whole],
+  'alerts: the state of a remote pod is sent': [LISTS, '? suspected :', '? undefined :', whole],
   'alerts: a remote match is sent': [MATCHES, 'remoteClusterOf(record.topic)', 'undefined', whole],
   'alerts: an adopted alert keeps a remote cause': [
     ALERT,

@@ -9,6 +9,7 @@ import {
   Lists,
   Matches,
   type Policy,
+  patienceMsOf,
   Selection,
   Sender,
   type SenderMetrics,
@@ -84,21 +85,29 @@ export async function senderOf(
     loggers: options.loggers,
   });
   // Without dlog's listener for retries, which ends the command at a TLS problem.
-  const client = new LogClient({ ...context.options, ...loggerAccessOf(context), onRetry: () => {} });
+  const settings = { ...context.options, ...loggerAccessOf(context), onRetry: () => {} };
+  const client = new LogClient(settings);
   cleanup.defer(() => client.close());
+  // A client gives up on a request that is much later than its search's timeout, and repeats it. Only the trouble list must not be repeated.
+  const patient = new LogClient({ ...settings, requestTimeoutMs: patienceMsOf(timeoutMs) });
+  cleanup.defer(() => patient.close());
+  const listClient = {
+    searchTrouble: patient.searchTrouble.bind(patient),
+    topics: client.topics.bind(client),
+  };
   const http = new Http(CONNECT_TIMEOUT_MS, accessOf(authoritiesOf(options)));
   cleanup.defer(() => http.close());
   const metrics = createSenderMetrics({ version: VERSION, node: process.version });
   const probes = await serveMetrics(options.metricsAddress, metrics);
   cleanup.defer(() => probes?.close());
   return new Sender({
-    lists: new Lists(client, selection, timeoutMs, signal),
+    lists: new Lists(listClient, selection, timeoutMs, signal),
     searches: (options.search ?? []).map((search) => new Matches(search, client, selection, signal)),
     alertmanagers: [...new Set(options.alertmanager)].map(
       (url) => new Alertmanager(url, http, headers, signal),
     ),
     identity: new Identity(policy, () =>
-      client.topics({ signal: AbortSignal.any([signal, deadlineSignal(timeoutMs)]) }),
+      client.topics({ signal: AbortSignal.any([signal, deadlineSignal(patienceMsOf(timeoutMs))]) }),
     ),
     policy,
     // An interruption aborts the requests, which is no failure.

@@ -38,7 +38,7 @@ function setUp(policy = {}) {
   /** Null is a failed search. */
   const rounds = (count: number, rows, more = {}): string[] =>
     Array.from({ length: count }, () => {
-      if (rows === null) ledger.hold();
+      if (rows === null) ledger.hold('no-leader', NOW_MS);
       else ledger.update(listOf(rows, more), NOW_MS);
       return changes();
     }).flat();
@@ -59,32 +59,43 @@ test('failed searches and incomplete lists keep an alert alive', () => {
   for (const rows of [[], null]) {
     rounds(1, [row('cart')]);
     rounds(1, []);
-    assert.deepEqual(rounds(rows ? ROUNDS.incomplete - 1 : 1000, rows, { isWhole: false }), []);
+    assert.deepEqual(rounds(ROUNDS.incomplete - 1, rows, { isWhole: false }), []);
     assert.deepEqual(ledger.outgoing(NOW_MS).firing.map(nameOf), ['cart crash']);
   }
+  assert.deepEqual(rounds(1000, null), ['+TroubleListCut']);
+  assert.deepEqual(ledger.outgoing(NOW_MS).firing.map(nameOf), ['cart crash', 'TroubleListCut']);
 });
 
-test('after an outage, the backlog of the collectors ends no alert and starts none for an old problem', () => {
+test('after an outage, the backlog of the collectors ends no alert and starts none for a silence', () => {
   const { rounds } = setUp();
   rounds(1, [row('cart')]);
   rounds(20, null);
-  const rows = [row('quiet', 'silence', OLD), row('new')];
+  const rows = [row('quiet', 'silence', OLD), row('new', 'crash', OLD)];
   assert.deepEqual(rounds(ROUNDS.recovery, rows), ['+new crash']);
-  assert.deepEqual(rounds(1, rows), ['+quiet silence', '-cart crash']);
+  assert.deepEqual(rounds(1, rows), ['+quiet silence', '-cart crash', '-TroubleListCut']);
 });
 
 test('alerts start and end although every other search fails', () => {
   const { rounds } = setUp();
   rounds(1, [row('cart')]);
-  const changes = [1, 2].flatMap(() => [...rounds(1, null), ...rounds(1, [row('old', 'crash', OLD)])]);
-  assert.deepEqual(changes, ['+old crash', '-cart crash']);
+  const changes = [1, 2].flatMap(() => [...rounds(1, null), ...rounds(1, [row('old', 'silence', OLD)])]);
+  assert.deepEqual(changes, ['+old silence', '-cart crash']);
 });
 
-test('an old problem needs two lists, since the lines that end it may be late too', () => {
+test('a silence needs two lists, since the lines that end it may be late', () => {
   const { rounds } = setUp();
-  assert.deepEqual(rounds(1, [row('first', 'crash', OLD)]), ['+first crash']);
-  assert.deepEqual(rounds(1, [row('first'), row('over', 'crash', OLD), row('real', 'crash', OLD)]), []);
-  assert.deepEqual(rounds(1, [row('first'), row('real', 'crash', OLD)]), ['+real crash']);
+  const [first, over, real] = ['first', 'over', 'real'].map((name) => row(name, 'silence', OLD));
+  assert.deepEqual(rounds(1, [first]), ['+first silence']);
+  assert.deepEqual(rounds(1, [first, over, real]), []);
+  assert.deepEqual(rounds(1, [first, real]), ['+real silence']);
+});
+
+test('any other problem alerts with the first list that has it, also an incomplete one after failures', () => {
+  for (const kind of TROUBLE_KINDS.filter((one) => one !== 'silence')) {
+    const { rounds } = setUp();
+    rounds(3, null);
+    assert.deepEqual(rounds(1, [row('cart', kind, OLD)], { isWhole: false }), [`+cart ${kind}`]);
+  }
 });
 
 test('another kind of the same severity changes only the annotations', () => {
@@ -203,17 +214,17 @@ test('a single failure neither shortens the recovery from an outage, nor adds to
   rounds(1, [row('cart')]);
   rounds(20, null);
   assert.deepEqual([...rounds(1, []), ...rounds(1, null), ...rounds(ROUNDS.recovery - 2, [])], []);
-  assert.deepEqual(rounds(1, []), ['-cart crash']);
+  assert.deepEqual(rounds(1, []), ['-cart crash', '-TroubleListCut']);
   rounds(1, [row('cart')]);
   rounds(1, []);
   rounds(1, null);
   assert.deepEqual(rounds(1, []), ['-cart crash']);
 });
 
-test('an old problem needs two lists if the first search has failed', () => {
+test('a silence needs two lists if the first search has failed', () => {
   const { rounds } = setUp();
   rounds(1, null);
-  assert.deepEqual(rounds(1, [row('old', 'crash', OLD)]), []);
+  assert.deepEqual(rounds(1, [row('old', 'silence', OLD)]), []);
 });
 
 test('only a whole list ends the alert about a cut list, and forgets the incomplete ones', () => {
@@ -265,7 +276,11 @@ test('a CronJob that keeps failing gets a critical alert beside its warning, wit
 test('each kind and severity has its documented name', () => {
   const namesOf = (urgency, kinds) =>
     kinds.map((kind) => workloadAlertOf(row('cart', kind, { urgency }), POLICY, NOW_MS).labels.alertname);
-  assert.deepEqual(namesOf('critical', ['crash', 'kubernetes']), ['WorkloadCrashing', 'WorkloadStuck']);
+  assert.deepEqual(namesOf('critical', ['crash', 'kubernetes', 'requests']), [
+    'WorkloadCrashing',
+    'WorkloadStuck',
+    'WorkloadFailingMostRequests',
+  ]);
   assert.deepEqual(namesOf('warning', TROUBLE_KINDS), [
     'WorkloadFailed',
     'WorkloadFailed',
@@ -278,22 +293,6 @@ test('each kind and severity has its documented name', () => {
 const stuck = (seconds: number, urgency = 'warning', kind = 'kubernetes') => [
   row('cart', kind, { urgency, since: NOW_MS - 1000 * seconds }),
 ];
-
-test('stuck pods whose workload is reported as down within a minute give only the critical alert', () => {
-  const { ledger, rounds } = setUp();
-  assert.deepEqual([...rounds(1, stuck(300)), ...rounds(1, stuck(359))], []);
-  assert.deepEqual(rounds(1, stuck(359, 'critical')), ['+cart kubernetes']);
-  rounds(5, stuck(400, 'critical'));
-  assert.deepEqual(
-    ledger.outgoing(NOW_MS).firing.map(({ labels }) => labels.alertname),
-    ['WorkloadStuck'],
-  );
-});
-
-test('no other warning waits for that', () => {
-  for (const rows of [stuck(360), stuck(299), stuck(330, 'warning', 'errors')])
-    assert.deepEqual(setUp().rounds(1, rows), [`+cart ${rows[0].kind}`]);
-});
 
 test('the warning of a workload that goes down later resolves with the critical alert', () => {
   const { ledger, rounds } = setUp();
@@ -399,8 +398,16 @@ test('the summary is one sentence', () => {
     'west/shop/cart ran out of memory once since 12:49 UTC',
   );
   assert.equal(
-    summaryOf('crash', { problem: '5× crashed, the last time with code 1' }),
-    'shop/cart crashed 5 times, the last time with code 1, since 12:49 UTC',
+    summaryOf('crash', { problem: '3× was killed for its probe' }),
+    'shop/cart was killed for its probe 3 times since 12:49 UTC',
+  );
+  assert.equal(
+    summaryOf('kubernetes', { problem: '5× Kubernetes warns' }),
+    'shop/cart: Kubernetes has warned 5 times since 12:49 UTC',
+  );
+  assert.equal(
+    summaryOf('errors', { problem: '90× the same error' }),
+    'shop/cart: 90× the same error, since 12:49 UTC',
   );
   assert.equal(
     summaryOf('kubernetes', { problem: 'cannot start', since: NOW_MS - 86_400_000, orEarlier: true }),
@@ -415,4 +422,45 @@ test("a warning about a workload's lines does not hide one about its pods", () =
   assert.deepEqual(rounds(2 * ROUNDS.fading, [stuck]), ['+cart kubernetes']);
   assert.deepEqual(rounds(ROUNDS.fading, [row('cart', 'errors')]), ['-cart kubernetes']);
   assert.deepEqual(rounds(2, []), ['-cart errors']);
+});
+
+test('failed searches and incomplete lists add up to a warning, after five minutes if the rounds are slow', () => {
+  const { rounds } = setUp();
+  assert.deepEqual([...rounds(5, null), ...rounds(4, [], { isWhole: false })], []);
+  assert.deepEqual(rounds(1, null), ['+TroubleListCut']);
+  const { ledger, changes } = setUp();
+  const changesAt = (seconds: number) => {
+    ledger.hold('no-answer', NOW_MS + 1000 * seconds);
+    return changes();
+  };
+  assert.deepEqual([0, 299, 300].map(changesAt), [[], [], ['+TroubleListCut']]);
+});
+
+const blind = (minutes: number, more = {}) => ({ blind: true, since: NOW_MS - minutes * 60_000, ...more });
+
+test('each cluster that has been blind for ten minutes gets one warning, and other alerts still resolve', () => {
+  const { ledger, rounds } = setUp();
+  assert.deepEqual(rounds(30, [row('cart')], { unwatched: [blind(9.9)] }), ['+cart crash']);
+  const unwatched = [blind(10), blind(10, { cluster: 'eu' }), blind(10, { cluster: 'us', blind: false })];
+  assert.deepEqual(rounds(5, [], { unwatched }), [
+    '+TroubleListBlind',
+    '+eu TroubleListBlind',
+    '-cart crash',
+  ]);
+  assert.deepEqual([ledger.size, ledger.unchecked()], [0, []]);
+  assert.deepEqual(rounds(ROUNDS.ending, [], { unwatched: [blind(11)] }), ['-eu TroubleListBlind']);
+});
+
+test('the warning about a blind cluster outlasts a failover and a restart of the sender', () => {
+  const earlier = setUp();
+  earlier.rounds(1, [], { unwatched: [blind(10, { cluster: 'eu' })] });
+  const { firing } = earlier.ledger.outgoing(NOW_MS);
+  const { ledger, rounds } = setUp();
+  ledger.adopt(firing);
+  assert.deepEqual(rounds(3, [], { unwatched: [blind(0, { cluster: 'eu', blind: false })] }), [
+    '+eu TroubleListBlind',
+  ]);
+  assert.deepEqual([...rounds(2, null), ...rounds(20, [], { unwatched: [blind(2, { cluster: 'eu' })] })], []);
+  assert.deepEqual(ledger.outgoing(NOW_MS).firing[0].labels, firing[0].labels);
+  assert.deepEqual(rounds(ROUNDS.ending, []), ['-eu TroubleListBlind']);
 });

@@ -8,6 +8,7 @@ import { parseQuery } from '../../../src/search/query/syntax.ts';
 
 const row = (workload: string, more = {}) => ({
   ...{
+    cluster: 'east',
     namespace: 'shop',
     workload,
     kind: 'crash',
@@ -28,10 +29,6 @@ function setUp(trouble, found = {}, client = {}) {
     async searchTrouble(options) {
       asked.push(options);
       return { trouble, troubleCount: trouble.length, events: [], matches: 9, complete: true, ...found };
-    },
-    async *search(options) {
-      asked.push(options);
-      yield { records: [{ source: { cluster: 'east' } }] };
     },
     ...client,
   };
@@ -65,19 +62,29 @@ test('an empty list counts only if the token can read a selected topic', async (
   await assert.rejects(blind.lists.all(), /no topic that the token can read/);
 });
 
-test('the leader names the cluster, and without that name there is no list', async () => {
+test('one search of the leader gives the list, with the cluster of each row', async () => {
   const { lists, asked } = setUp([row('cart')]);
-  await lists.all();
+  assert.equal((await lists.all()).rows[0].isOnlyCluster, true);
   assert.deepEqual(
-    asked.map(({ linearizable }) => linearizable),
-    [true, true],
+    asked.map(({ linearizable, query }) => [linearizable, query]),
+    [[true, '(namespace:=shop) AND (cluster:* OR NOT cluster:*)']],
   );
-  const search = () => {
-    throw new Error('no leader');
+  const { rows } = await setUp([
+    row('cart', { cluster: 'west' }),
+    row('web', { cluster: undefined }),
+  ]).lists.all();
+  assert.deepEqual([namesOf(rows), rows[0].isOnlyCluster], [['west/cart', 'undefined/web'], undefined]);
+});
+
+test('without the names of the topics, a row still alerts, but its cause may be a remote one', async () => {
+  const remotesOf = async (topics) => {
+    const trouble = [row('cart'), row('web', { example: { topic: 'pods' } })];
+    const { rows } = await setUp(trouble, { matches: 0, complete: false }, { topics }).lists.all();
+    return rows.map(({ remote }) => remote);
   };
-  await assert.rejects(setUp([row('cart')], {}, { search }).lists.all(), /cluster of the rows is unknown/);
-  const several = await setUp([row('cart', { cluster: 'west' }), row('web')]).lists.all();
-  assert.deepEqual(namesOf(several.rows), ['west/cart', 'undefined/web']);
+  assert.deepEqual(await remotesOf(() => Promise.reject(new Error('timeout'))), ['east', undefined]);
+  assert.deepEqual(await remotesOf(async () => [{ name: 'remote-pods.east' }]), ['east', undefined]);
+  assert.deepEqual(await remotesOf(async () => [{ name: 'remote-pods.west' }]), [undefined, undefined]);
 });
 
 test('a search that gets no response is given up', { timeout: 30_000 }, async (t) => {

@@ -12,10 +12,11 @@ const isExcused = (problem: string, minutes: number, more = {}) =>
 
 test('an own pod has 15 minutes to get its node back and to become ready', () => {
   for (const problem of [
-    'cannot be scheduled, 3 warnings, and has no ready pod',
+    'cannot be scheduled',
     'cannot start',
     'is not ready',
-    'fails its probe, 2 warnings',
+    'cannot create pods',
+    '3× Kubernetes warns',
     'has no ready pod',
   ])
     assert.deepEqual(
@@ -26,7 +27,7 @@ test('an own pod has 15 minutes to get its node back and to become ready', () =>
 });
 
 test('a crash loop of an own pod is no maintenance', () => {
-  for (const problem of ['keeps restarting, and has no ready pod', 'restarted by its probe'])
-    assert.equal(isExcused(problem, 1), false);
-  assert.equal(isExcused('4× exited with code 1', 1, { kind: 'crash' }), false);
+  assert.equal(isExcused('keeps restarting', 1), false);
+  for (const problem of ['4× exited with code 1', '3× was killed for its probe'])
+    assert.equal(isExcused(problem, 1, { kind: 'crash' }), false);
 });

@@ -157,7 +157,7 @@ test('an alert that may be its own ends once new alerts have started, unless som
   const lists = { all: failure('timeout') };
   const { rounds } = setUp(lists, alertmanager);
   await rounds(2 * TAKEOVER_LISTS);
-  lists.all = async () => listOf([{ ...row('old'), since: 0 }]);
+  lists.all = async () => listOf([{ ...row('old'), kind: 'silence', urgency: 'warning', since: 0 }]);
   await rounds(TAKEOVER_LISTS - 1);
   assert.equal(alertmanager.posts.splice(0).join(''), '');
   const { post } = alertmanager;
@@ -202,4 +202,35 @@ test('the label install does not depend on the topics of namespaces', async () =
     await identity.learn();
     assert.equal(identity.labeled(earlier('cart')).labels.install, expected);
   }
+});
+
+test('a new alert does not wait for the recheck', async () => {
+  const alertmanager = alertmanagerWith({ active: async () => [earlier('cart')] });
+  const recheck = Promise.withResolvers();
+  const rows = [{ ...row('web'), urgency: 'warning' }];
+  const lists = { all: async () => listOf(rows, { isWhole: false }), only: () => recheck.promise };
+  const round = setUp(lists, alertmanager).rounds();
+  await turn();
+  assert.deepEqual(alertmanager.posts, ['+cart,+web']);
+  recheck.resolve([listOf([]), []]);
+  await round;
+});
+
+test('a sender that has never reached the loggers warns too, with an alert that soon expires', async () => {
+  let sent = [];
+  const post = async (alerts) => {
+    sent = alerts;
+  };
+  const { rounds } = setUp(
+    { topics: failure('no-leader') },
+    alertmanagerWith({ post, active: async () => sent }),
+  );
+  await rounds(ROUNDS.incomplete - 1);
+  assert.deepEqual(sent, []);
+  await rounds(2);
+  assert.deepEqual(
+    sent.map(({ labels, endsAt }) => [labels, Date.parse(endsAt) <= Date.now() + 5 * 60_000]),
+    [[{ alertname: 'TroubleListCut', severity: 'warning', sender: 'me' }, true]],
+  );
+  assert.match(sent[0].annotations.description, /cannot fetch the trouble list \(no-leader\)/);
 });
