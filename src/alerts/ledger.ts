@@ -38,6 +38,9 @@ export const ROUNDS = {
   incomplete: 10,
 } as const;
 
+/** A problem that is older when it is first listed comes from late lines, and the lines that end it may be just behind. */
+const FRESH_MS = 2 * 60_000;
+
 /** The rounds of an overloaded logger are slow, so this time without a whole list counts like `ROUNDS.incomplete`. */
 const INCOMPLETE_MS = 5 * 60_000;
 
@@ -168,7 +171,9 @@ export class Ledger {
     this.#listed = new Set([...list.rows, ...list.suspects].map(workloadKeyOf));
     this.#suspects = list.suspects;
     this.#review(list, this.#workloadAlerts(), nowMs);
-    const isFull = this.#startFor(list.rows, nowMs) > 0 || this.#lacksRoomFor(list.suspects);
+    const isPunctual = list.isWhole && this.#incomplete === null;
+    const ready = list.rows.filter((row) => !this.#mustWait(row, isPunctual, nowMs));
+    const isFull = this.#startFor(ready, nowMs) > 0 || this.#lacksRoomFor(list.suspects);
     if (list.isWhole) this.#incomplete = null;
     const staysIncomplete = !list.isWhole && this.#countIncomplete(nowMs);
     const cut = this.#firing.get(listKeyOf(CUT_ALERT));
@@ -270,15 +275,20 @@ export class Ledger {
     }
   }
 
+  /** A late problem waits for the next list only while the loggers keep up, because that list may otherwise take minutes. */
+  #mustWait(row: Row, isPunctual: boolean, nowMs: number): boolean {
+    const wasListed = this.#listedBefore?.has(workloadKeyOf(row)) ?? true;
+    // A silence rests on missing lines, which may still be in a collector's backlog.
+    if (row.kind === 'silence') return !wasListed || !this.#isRecovered;
+    return isPunctual && !wasListed && row.since < nowMs - FRESH_MS;
+  }
+
   /** Starts alerts for new rows. Returns the number of rows for which there is no room. Older alerts are never displaced. */
   #startFor(rows: readonly Row[], nowMs: number): number {
     const counts = this.#countsBySeverity();
     let leftOut = 0;
     for (const row of rows) {
       if (!this.#needsAlert(row)) continue;
-      // Only a silence rests on missing lines, which may still be in a collector's backlog.
-      const isConfirmed = this.#isRecovered && (this.#listedBefore?.has(workloadKeyOf(row)) ?? true);
-      if (row.kind === 'silence' && !isConfirmed) continue;
       const severity = row.urgency;
       const count = counts.get(severity) ?? 0;
       counts.set(severity, count + 1);

@@ -212,7 +212,8 @@ export const ALERT_MUTANTS = mutantsOf({
     ledger,
   ],
   'alerts: a backlog ends an alert': [LEDGER, ' || !this.#isRecovered) return', ') return', ledger],
-  'alerts: a backlog starts an alert': [LEDGER, 'this.#isRecovered && (', '(', ledger],
+  'alerts: a backlog starts an alert': [LEDGER, '!wasListed || !this.#isRecovered', '!wasListed', ledger],
+  'alerts: an outage waits for a list that may never come': [LEDGER, 'isPunctual && ', '', ledger],
   'alerts: an incomplete list ends an alert': [
     LEDGER,
     'else if (isWhole) this',

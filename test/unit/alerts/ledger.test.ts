@@ -82,20 +82,28 @@ test('alerts start and end although every other search fails', () => {
   assert.deepEqual(changes, ['+old silence', '-cart crash']);
 });
 
-test('a silence needs two lists, since the lines that end it may be late', () => {
-  const { rounds } = setUp();
-  const [first, over, real] = ['first', 'over', 'real'].map((name) => row(name, 'silence', OLD));
-  assert.deepEqual(rounds(1, [first]), ['+first silence']);
-  assert.deepEqual(rounds(1, [first, over, real]), []);
-  assert.deepEqual(rounds(1, [first, real]), ['+real silence']);
+test('an old problem needs two lists, since the lines that end it may be late too', () => {
+  for (const kind of ['crash', 'silence']) {
+    const { rounds } = setUp();
+    const [first, over, real] = ['first', 'over', 'real'].map((name) => row(name, kind, OLD));
+    assert.deepEqual(rounds(1, [first]), [`+first ${kind}`]);
+    assert.deepEqual(rounds(1, [first, over, real]), []);
+    assert.deepEqual(rounds(1, [first, real]), [`+real ${kind}`]);
+  }
 });
 
-test('any other problem alerts with the first list that has it, also an incomplete one after failures', () => {
-  for (const kind of TROUBLE_KINDS.filter((one) => one !== 'silence')) {
-    const { rounds } = setUp();
-    rounds(3, null);
-    assert.deepEqual(rounds(1, [row('cart', kind, OLD)], { isWhole: false }), [`+cart ${kind}`]);
-  }
+test('only a silence waits for a second list while the loggers do not keep up', () => {
+  for (const kind of TROUBLE_KINDS)
+    for (const [before, isWhole] of [
+      [null, true],
+      [null, false],
+      [[], false],
+    ]) {
+      const { rounds } = setUp();
+      rounds(3, before);
+      const expected = kind === 'silence' ? [] : [`+cart ${kind}`];
+      assert.deepEqual(rounds(1, [row('cart', kind, OLD)], { isWhole }), expected);
+    }
 });
 
 test('another kind of the same severity changes only the annotations', () => {
