@@ -284,11 +284,6 @@ export const loggerSettings = {
     /^(none|([^=:,\s]+=[^=:,\s]*:[\w*]+(,|$))+)$/,
     'none, or KEY=VALUE:EFFECT separated by commas',
   ),
-  expectWatcher: flag(
-    'DLOG_EXPECT_WATCHER',
-    false,
-    'Whether this cluster runs the pod that collects Events. The trouble list then warns while that pod does not work',
-  ),
   statefulSet: text(
     'DLOG_STATEFULSET',
     '',

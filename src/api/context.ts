@@ -111,6 +111,8 @@ export interface Sample {
   watcher?: 'events' | 'heartbeat';
   /** The watcher has reported that all its watches work. */
   isWatching?: true;
+  /** A node's collector has reported whether its release runs a watcher. */
+  hasWatcher?: boolean;
 }
 
 declare module 'fastify' {

@@ -386,7 +386,6 @@ async function serve(
     epoch: () => (replicated.role.kind === 'leader' ? replicated.role.epoch : null),
     clusters: () => [...(config.collectedNodes === '' ? [] : [null]), ...(access?.tokens().clusters ?? [])],
     localNodes: () => nodes.silences().map(([name]) => name),
-    expectsWatcher: config.expectWatcher,
     dateMs: Date.now,
   });
   context.health.add(collectors.withWatchers(nodes, 'local'), collectors.withWatchers(remoteNodes, 'remote'));

@@ -28,6 +28,8 @@ export interface Settings {
   readonly tokenFile: string;
   readonly caFile: string;
   readonly clusterName: string;
+  /** The release also runs the pod that collects Events. */
+  readonly hasWatcher: boolean;
   /** The main topic is the first. */
   readonly topics: readonly [TopicSettings, ...TopicSettings[]];
   readonly mask: MaskSettings;

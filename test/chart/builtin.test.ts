@@ -64,6 +64,7 @@ describe('the built-in collector in the chart', () => {
       tokenFile: '/secrets/token/pods',
       caFile: '/secrets/api-ca/ca.crt',
       clusterName: 'eu',
+      hasWatcher: true,
       topics: [
         {
           name: 'pods',

@@ -65,12 +65,6 @@ describe('the collector in the chart', () => {
     assert.equal(await expected({ affinity: affinityOf({ matchExpressions }, { matchExpressions }) }), '');
   });
 
-  it('tells the loggers whether to expect a watcher', async () => {
-    const expectation = async (events: boolean) =>
-      get(await collected({ collector: { events } }), 'ConfigMap', NAME).data.DLOG_EXPECT_WATCHER;
-    assert.deepEqual([await expectation(true), await expectation(false)], ['true', undefined]);
-  });
-
   it('tells the loggers which taints the collectors tolerate', async () => {
     const taints = async (tolerations: object[]) =>
       get(await collected({ collector: { tolerations } }), 'ConfigMap', NAME).data.DLOG_COLLECTED_TAINTS;

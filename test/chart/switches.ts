@@ -632,6 +632,8 @@ export const SWITCHES: Readonly<Record<string, Switch>> = {
     within: 'collected',
     line: 'resources: [pods, events]',
     changes: [
+      COLLECTOR,
+      COLLECTOR_SETTINGS,
       'ServiceAccount/-events',
       'ClusterRole/default:-events',
       'ClusterRoleBinding/default:-events',

@@ -102,6 +102,7 @@ async function postLogs(
     request.sample.cluster = cluster;
     request.sample.remoteNode = String(headers['dlog-node'] ?? '');
   } else if (headers['dlog-node']) request.sample.node = String(headers['dlog-node']);
+  if (headers['dlog-watcher']) request.sample.hasWatcher = headers['dlog-watcher'] === 'true';
   const sender = headers['dlog-sender']?.toString();
   if (sender?.endsWith('/events')) request.sample.watcher = 'events';
   if (sender?.endsWith(WATCHER_HEARTBEAT)) request.sample.watcher = 'heartbeat';
@@ -231,6 +232,12 @@ const OTLP: Operation = {
       'Dlog-Node',
       'The node that the lines come from. Used in the warning about a silent collector',
       { type: 'string' },
+    ),
+    parameter(
+      'header',
+      'Dlog-Watcher',
+      "Whether the sender's cluster runs a watcher. Used in the warning about a blind trouble list",
+      { type: 'boolean' },
     ),
     parameter('header', 'Dlog-Sender', 'A unique name of the sender. A body that it repeats is stored once', {
       type: 'string',

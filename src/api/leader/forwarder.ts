@@ -32,6 +32,7 @@ const REQUEST_FIELDS = [
   'dlog-topic',
   'dlog-partition',
   'dlog-node',
+  'dlog-watcher',
   'dlog-retry-refusals',
   'dlog-sender',
   'x-scope-orgid',

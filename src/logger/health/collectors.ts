@@ -66,6 +66,8 @@ class Cluster {
   readonly #hasOthers = { lines: false, events: false };
   /** When the watcher last reported that all its watches work. */
   #watchedMs: number | null = null;
+  /** What the nodes' collectors report. Those of 0.12.0 and other shippers do not. */
+  #hasWatcher: boolean | undefined;
 
   constructor(startMs: number) {
     this.#startMs = startMs;
@@ -79,7 +81,8 @@ class Cluster {
     this.#listed = names;
   }
 
-  hear({ node, remoteNode, remoteNodes, watcher, isWatching }: Sample, nowMs: number): void {
+  hear({ node, remoteNode, remoteNodes, watcher, isWatching, hasWatcher }: Sample, nowMs: number): void {
+    this.#hasWatcher = hasWatcher ?? this.#hasWatcher;
     if (isWatching) this.#watchedMs = nowMs;
     const name = node || remoteNode;
     if (remoteNodes) this.list(remoteNodes, nowMs);
@@ -97,11 +100,11 @@ class Cluster {
     this.#anyNode.hear(nowMs);
   }
 
-  /** A cluster has a watcher if its configuration says so (`isExpected`), or if this leader has heard one. */
-  unwatchedAt(nowMs: number, isExpected: boolean): Omit<Unwatched, 'cluster'> | null {
+  /** A cluster has a watcher if its collectors say so, or else if this leader has heard one. */
+  unwatchedAt(nowMs: number): Omit<Unwatched, 'cluster'> | null {
     const since = this.#watchedMs ?? this.#startMs;
     if (nowMs - since <= SILENT_MS) return this.#watchedMs === null ? { blind: false, since } : null;
-    return isExpected || this.#watcher.isKnown ? { blind: true, since } : null;
+    return (this.#hasWatcher ?? this.#watcher.isKnown) ? { blind: true, since } : null;
   }
 
   unheardAt(nowMs: number): Omit<UnheardCluster, 'remote'> {
@@ -130,8 +133,6 @@ export interface CollectorsParts {
   readonly clusters: () => readonly (string | null)[];
   /** The local nodes that have a collector. It is empty until Kubernetes has listed them. */
   readonly localNodes: () => readonly string[];
-  /** See DLOG_EXPECT_WATCHER. */
-  readonly expectsWatcher: boolean;
   readonly dateMs: () => number;
 }
 
@@ -177,10 +178,8 @@ export class Collectors {
   }
 
   unwatched(): Unwatched[] {
-    const { clusters, expectsWatcher, dateMs } = this.#parts;
-    const remotes = clusters().filter((one) => one !== null);
-    return [...(expectsWatcher ? [null] : []), ...remotes].flatMap((remote) => {
-      const found = this.#clusterOf(remote)?.unwatchedAt(dateMs(), remote === null);
+    return this.#parts.clusters().flatMap((remote) => {
+      const found = this.#clusterOf(remote)?.unwatchedAt(this.#parts.dateMs());
       return found ? { ...(remote !== null && { cluster: remote }), ...found } : [];
     });
   }

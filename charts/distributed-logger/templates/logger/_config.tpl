@@ -81,9 +81,6 @@ DLOG_COLLECTED_NODES: {{ include "distributed-logger.collectedNodes" . | quote }
 {{- if ne $taints "*=*:*" }}
 DLOG_COLLECTED_TAINTS: {{ quote $taints }}
 {{- end }}
-{{- if .Values.collector.events }}
-DLOG_EXPECT_WATCHER: "true"
-{{- end }}
 {{- end }}
 {{- if .Values.kafka.enabled }}
 DLOG_KAFKA_PORT: "9092"

@@ -7,18 +7,18 @@ import { startStore } from '../../../support/alert-sender.ts';
 import { send } from '../../../support/api.ts';
 import { PodStory } from '../../../support/pod-story.ts';
 
-function setUp(expectsWatcher: boolean, remotes: string[] = []) {
+function setUp(hasLocal: boolean, remotes: string[] = []) {
   const world = { nowMs: 1000, epoch: 1 };
   const collectors = new Collectors({
     epoch: () => world.epoch,
-    clusters: () => remotes,
+    clusters: () => [...(hasLocal ? [null] : []), ...remotes],
     localNodes: () => [],
-    expectsWatcher,
     dateMs: () => world.nowMs,
   });
   collectors.refresh();
   /** Hears the samples, and gives the states so many seconds later. */
   function after(seconds: number, ...samples): string[] {
+    if (hasLocal) collectors.hear({ node: 'a', hasWatcher: true });
     for (const sample of samples) collectors.hear(sample);
     world.nowMs += 1000 * seconds;
     return collectors
@@ -42,7 +42,7 @@ test('the local cluster is blind after 90 s without a working watcher, also if t
 });
 
 test('a remote cluster is blind only if it has a watcher, which does not work', () => {
-  const { after } = setUp(false, ['old', 'new', 'none', 'other']);
+  const { after } = setUp(false, ['old', 'new', 'none', 'other', 'refused', 'off']);
   after(60);
   const states = after(
     31,
@@ -50,8 +50,11 @@ test('a remote cluster is blind only if it has a watcher, which does not work', 
     { cluster: 'new', watcher: 'events', remoteNodes: [], isWatching: true },
     { cluster: 'none', remoteNode: 'a' },
     { cluster: 'other' },
+    { cluster: 'refused', remoteNode: 'a', hasWatcher: true },
+    { cluster: 'off', watcher: 'events', remoteNodes: [] },
+    { cluster: 'off', remoteNode: 'a', hasWatcher: false },
   );
-  assert.deepEqual(states, ['old blind']);
+  assert.deepEqual(states, ['old blind', 'refused blind']);
 });
 
 test('the warning about silent nodes names a cluster that has been blind for ten minutes', async () => {
@@ -74,6 +77,11 @@ test('a blind list is complete but not healthy, and names only the searched clus
     const story = new PodStory('cart', Date.now()).every(5, 20, 0, 'INFO served');
     await store(story, { headers: { 'dlog-sender': `${prefix}east${WATCHER_HEARTBEAT}` } });
     assert.equal(appends.at(-1).isWatching, prefix ? true : undefined);
+  }
+  for (const declared of [true, false]) {
+    const story = new PodStory('cart', Date.now()).writes(0, 'INFO served');
+    await store(story, { headers: { 'dlog-node': 'a', 'dlog-watcher': String(declared) } });
+    assert.equal(appends.at(-1).hasWatcher, declared);
   }
   const listOf = async (more = '') =>
     JSON.parse((await send(`${url}/api/v1/search/trouble?topic=pods&maxAge=30s&${more}`)).text);
