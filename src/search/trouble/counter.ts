@@ -29,6 +29,17 @@ const PLACE_FIELDS = [labelField('cluster'), 'namespace'];
 const ABSENT: Coded = { codes: null, values: [null], isComplete: true };
 const NOBODY = [...PLACE_FIELDS, ...NAME_FIELDS].map(() => ABSENT);
 
+const IDENTITY_READERS = [...PLACE_FIELDS, ...NAME_FIELDS].map(readerOf);
+
+/** Takes the values of PLACE_FIELDS and NAME_FIELDS. */
+function identityOf([cluster = null, namespace = null, ...names]: Values): Identity {
+  const at = names.findIndex(Boolean);
+  return { cluster, namespace: namespace || null, field: NAME_FIELDS[at] ?? null, name: names[at] ?? null };
+}
+
+export const identityIn = (entry: Entry): Identity =>
+  identityOf(IDENTITY_READERS.map((read) => read(entry)[0] ?? null));
+
 export interface CountPlan {
   readonly fields: readonly string[];
   /** Lines with none of `fields` do not matter, so blocks without these are skipped. */
@@ -46,19 +57,12 @@ export class Counter implements Sink {
 
   constructor(plan: CountPlan) {
     this.#plan = { ...plan, fields: plan.fields.map(ruleFieldOf) };
-    this.#readers = [...PLACE_FIELDS, ...NAME_FIELDS, ...this.#plan.fields].map(readerOf);
+    this.#readers = [...IDENTITY_READERS, ...this.#plan.fields.map(readerOf)];
   }
 
-  #adderOf([cluster = null, namespace = null, ...values]: Values, range: Range): AddCell {
-    const names = values.splice(0, NAME_FIELDS.length);
-    const at = names.findIndex(Boolean);
-    const identity = {
-      cluster,
-      namespace: namespace || null,
-      field: NAME_FIELDS[at] ?? null,
-      name: names[at] ?? null,
-    };
-    return this.#plan.adderOf(identity, values, range);
+  #adderOf(values: Values, range: Range): AddCell {
+    const { length } = IDENTITY_READERS;
+    return this.#plan.adderOf(identityOf(values.slice(0, length)), values.slice(length), range);
   }
 
   /** Reads no further name once every line has one. */

@@ -9,7 +9,7 @@ import { invalidQuery, parseQuery, type Syntax } from '../query/syntax.ts';
 import type { WalkQuery } from '../scan/block-plan.ts';
 import { TimeSearch } from '../scan/by-time.ts';
 import type { HitMaker } from '../scan/hits.ts';
-import type { WalkParts } from '../scan/walk.ts';
+import type { Sink, WalkParts } from '../scan/walk.ts';
 import { Counter, type CountPlan } from './counter.ts';
 import { parseRuleQuery } from './fields.ts';
 import { type LineFilter, narrowed } from './line-filter.ts';
@@ -149,12 +149,20 @@ export class Scans {
     throw new CutShort('time ran out');
   }
 
-  /** The newest lines are counted first. The plan bounds its own memory. Throws CutShort. */
-  async *count(wanted: Wanted, plan: CountPlan): Sliced<void> {
-    const counter: Omit<Aggregator, 'result' | 'shrink'> = Object.assign(new Counter(plan), {
-      sizeBytes: 0,
-    });
-    yield* this.#run(newestFirst(this.#partitionsOf(wanted), counter as Aggregator, () => 0));
+  /** The newest lines come first. The sink bounds its own memory. */
+  async *#walk(wanted: Wanted, sink: Sink): Sliced<void> {
+    const aggregator: Omit<Aggregator, 'result' | 'shrink'> = Object.assign(sink, { sizeBytes: 0 });
+    yield* this.#run(newestFirst(this.#partitionsOf(wanted), aggregator as Aggregator, () => 0));
+  }
+
+  /** Throws CutShort. */
+  count(wanted: Wanted, plan: CountPlan): Sliced<void> {
+    return this.#walk(wanted, new Counter(plan));
+  }
+
+  /** Reads every match. Throws CutShort. */
+  read(wanted: Wanted, take: Sink['take']): Sliced<void> {
+    return this.#walk(wanted, { take });
   }
 
   /** The number of matches and the times of the first and the last, without reading them. Null if there is none. Throws CutShort. */
