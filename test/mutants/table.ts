@@ -42,6 +42,7 @@ import { SHIPPING_MUTANTS } from './shipping.ts';
 import { SOCKET_MUTANTS } from './sockets.ts';
 import { SPACE_MUTANTS } from './space.ts';
 import { STALL_MUTANTS } from './stalls.ts';
+import { TROUBLE_MUTANTS } from './trouble.ts';
 import { WATCHER_MUTANTS } from './watcher.ts';
 import { WIRING_MUTANTS } from './wiring.ts';
 
@@ -453,6 +454,7 @@ export const SOURCE_MUTANTS: Readonly<Record<string, SourceMutant>> = {
   ...AUDIT_MUTANTS,
   ...INDEX_MUTANTS,
   ...BLOCK_COPY_MUTANTS,
+  ...TROUBLE_MUTANTS,
   ...WATCHER_MUTANTS,
   ...CLEANER_MUTANTS,
   ...ERASURE_MUTANTS,

@@ -106,10 +106,10 @@ export class PodCluster {
   }
 
   /** A pod that the story has not started has been ready for long. */
-  #podOf(name: PodName): Pod {
+  #podOf(name: PodName, state: Pod['state'] = 'ready', sinceMs = this.#beginMs): Pod {
     const known = this.#pods.get(name.uid);
     if (known) return known;
-    const pod: Pod = { ...name, state: 'ready', sinceMs: this.#beginMs, run: 0, backOffMs: 0 };
+    const pod: Pod = { ...name, state, sinceMs, run: 0, backOffMs: 0 };
     if (this.#deleted.has(pod.uid)) return pod;
     this.#pods.set(pod.uid, pod);
     this.#notePod(pod);
@@ -150,9 +150,8 @@ export class PodCluster {
     this.#noteOwner(this.#workload.name, { spec: { replicas }, status });
   }
 
-  start(name: PodName): void {
-    this.#podOf(name).sinceMs = this.#nowMs;
-    this.setState(name, 'ready');
+  start(name: PodName, state: Pod['state']): void {
+    this.#podOf(name, state, this.#nowMs);
   }
 
   setState(name: PodName, state: Pod['state']): void {

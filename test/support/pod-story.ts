@@ -1,7 +1,7 @@
 // Writes what the collectors would store for a workload: its pods' lines, the Events that Kubernetes 1.34 gives them, and the
 // records of the watcher's real state machine.
 import { collectedRequest } from './ingest.ts';
-import { type Change, PodCluster, type PodName } from './pod-cluster.ts';
+import { type Change, PodCluster, type PodName, type Stuck } from './pod-cluster.ts';
 
 export interface StoryLine {
   readonly timeMs: number;
@@ -34,6 +34,8 @@ export class PodStory {
   readonly #runs = new Map<string, number>();
   readonly #taken = new Set<string>();
   #watchedUntilMs: number;
+  /** Of the newest pod. */
+  #start: { ago: number; state: Stuck | 'ready' } | undefined;
   #versions = 0;
   #version = 0;
   #replica = 0;
@@ -94,6 +96,12 @@ export class PodStory {
     const pod = this.#podName;
     this.#changes.push({ timeMs: this.#secondOf(ago), apply: (cluster) => apply(cluster, pod) });
     return this;
+  }
+
+  /** A pod that is stuck from its start has never been ready. */
+  #sticks(ago: number, state: Stuck): this {
+    if (this.#start && Math.abs(this.#start.ago - ago) <= 1) this.#start.state = state;
+    return this.#change(ago, (cluster, pod) => cluster.setState(pod, state));
   }
 
   /** What the watcher records about the story so far. */
@@ -202,6 +210,8 @@ export class PodStory {
   starts(ago: number): this {
     this.#versions += 1;
     this.pod(0, this.#versions);
+    const start = { ago, state: 'ready' as const };
+    this.#start = start;
     if (this.#kind === 'Deployment')
       this.event(
         ago + 1,
@@ -209,7 +219,7 @@ export class PodStory {
         `ScalingReplicaSet: Scaled up replica set ${this.#replicaSet} from 0 to 1`,
         'workload',
       );
-    return this.#change(ago + 1, (cluster, pod) => cluster.start(pod))
+    return this.#change(ago + 1, (cluster, pod) => cluster.start(pod, start.state))
       .event(ago + 1, 'info', 'Scheduled: Successfully assigned', 'pod')
       .event(ago, 'info', 'Started: Started container app');
   }
@@ -233,16 +243,16 @@ export class PodStory {
   }
 
   unready(ago: number): this {
-    return this.#change(ago, (cluster, pod) => cluster.setState(pod, 'unready'));
+    return this.#sticks(ago, 'unready');
   }
 
   /** The container cannot start. `msg` begins with the reason and a colon. */
   waits(ago: number, msg = 'ImagePullBackOff: Back-off pulling image "shop:9"'): this {
-    return this.#change(ago, (cluster, pod) => cluster.setState(pod, { waiting: partsOf(msg) }));
+    return this.#sticks(ago, { waiting: partsOf(msg) });
   }
 
   unscheduled(ago: number, message = '0/3 nodes are available: 3 Insufficient cpu.'): this {
-    return this.#change(ago, (cluster, pod) => cluster.setState(pod, { unscheduled: message }));
+    return this.#sticks(ago, { unscheduled: message });
   }
 
   completes(ago: number): this {

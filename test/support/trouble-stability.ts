@@ -1,5 +1,6 @@
 // Checks that the trouble list changes only when the facts do, by moving `until` over fixed lines.
 import type { TroubleRow } from '../../src/contract/trouble.ts';
+import { linesOf, type PodStory } from './pod-story.ts';
 import { Random, SEED } from './random.ts';
 
 const PERIOD_MS = 3_600_000;
@@ -24,13 +25,12 @@ export const listerOf =
     return (await logger.search({ query: '', isBackward: true, output })).trouble;
   };
 
-/** For `hasLines`: whether the story of that name has a line or an Event in the time. */
-export const linesIn =
-  (stories: readonly { name: string; lines: readonly { timeMs: number }[] }[]) =>
-  (workload: string, fromMs: number, toMs: number): boolean =>
-    stories.some(
-      ({ name, lines }) => name === workload && lines.some(({ timeMs }) => timeMs >= fromMs && timeMs < toMs),
-    );
+/** For `hasLines`: whether the story of that name has a line, an Event or a record in the time. */
+export const linesIn = (stories: readonly PodStory[]) => {
+  const lines = new Map(stories.map((story) => [story.name, linesOf([story])]));
+  return (workload: string, fromMs: number, toMs: number): boolean =>
+    lines.get(workload)?.some(({ timeMs }) => timeMs >= fromMs && timeMs < toMs) === true;
+};
 
 function flawOf(before: TroubleRow | undefined, now: TroubleRow | undefined, hasLines: boolean, sinceMs) {
   if (before === undefined) return now && now.kind !== 'silence' && !hasLines && 'appears without new lines';

@@ -61,7 +61,7 @@ export async function rowsOf(stories: PodStory | PodStory[], options = {}) {
   return found.trouble;
 }
 
-export async function rowOf(story: PodStory, options = {}) {
+export async function rowOf(story: PodStory | PodStory[], options = {}) {
   const rows = await rowsOf(story, options);
   assert.equal(rows.length, 1);
   return rows[0];

@@ -61,10 +61,9 @@ export const isTransient = ({ text }: Line): boolean =>
 
 const shownOf = ({ text, details }: Line): string => (details ? clipped(`${text} (${details})`) : text);
 
-/** No search shows the state of a pod, so it has no context to link to. */
 export const causeOf = (line: Line): Cause => ({
   cause: line.text ? shownOf(line) : clipped(line.example.line),
-  ...(!line.isPodState && { example: line.example }),
+  example: line.example,
 });
 
 /** How much a line says about a failure. An aside has a level below error. */

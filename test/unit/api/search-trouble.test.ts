@@ -10,7 +10,7 @@ import { Searches } from '../../../src/search/index.ts';
 import { Tokens } from '../../../src/security/index.ts';
 import { send, startApi } from '../../support/api.ts';
 import { skippingTime } from '../../support/expiry.ts';
-import { PodStory, storyRequestOf } from '../../support/pod-story.ts';
+import { linesOf, PodStory, storyRequestOf } from '../../support/pod-story.ts';
 import { TestLogger } from '../../support/test-logger.ts';
 
 async function setUp(t) {
@@ -22,7 +22,7 @@ async function setUp(t) {
   await service.topics.create('pods', { settings: { 'otlp.format': 'line' } });
   const crash = (name: string, topic = 'pods') => {
     const headers = { 'content-type': 'application/json', 'dlog-topic': topic };
-    const { lines } = new PodStory(name, nowMs).writes(60, 'ERROR secret').exits(60, 1);
+    const lines = linesOf([new PodStory(name, nowMs).writes(60, 'ERROR secret').exits(60, 1)]);
     return send(`${url}/v1/logs`, { headers, body: storyRequestOf(lines) });
   };
   const ask = async (more: string) =>
@@ -159,7 +159,7 @@ test('the title of a list that lacks topics says "at least", and says it once', 
       'content-type': 'application/json',
       'dlog-topic': 'pods.shop',
     },
-    body: storyRequestOf(new PodStory('cart', nowMs).writes(60, 'ERROR why').exits(60, 1).lines),
+    body: storyRequestOf(linesOf([new PodStory('cart', nowMs).writes(60, 'ERROR why').exits(60, 1)])),
   });
   const titleNow = async () => {
     const headers = { authorization: 'Bearer team' };

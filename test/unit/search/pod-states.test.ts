@@ -44,8 +44,9 @@ function storiesOf(hasStates: boolean) {
     .event(1500, 'warn', 'Unhealthy: Readiness probe failed')
     // A program cannot hide its line.
     .writes(1450, { level: 'debug', msg: 'mine', pod_state: 'ready', 'k8s.pod.label.dlog:state': 'true' });
-  if (!hasStates) return [busy];
-  return [busy.is(1470, 'unready').is(5, 'ready'), app('idle').is(700, 'unscheduled')];
+  if (!hasStates) return [busy.watchedUntil(HOUR)];
+  const ofOldWatcher = app('idle').is(700, 'unscheduled').isDown(400).isUp(300);
+  return [busy.unready(1470).ready(500).is(5, 'ready'), ofOldWatcher];
 }
 
 async function answerOf(logger, query: string, output: object) {

@@ -16,30 +16,20 @@ async function costOf(t, story) {
   return { rows: trouble.map(({ urgency, problem }) => `${urgency}: ${problem}`), counts, reads };
 }
 
-const crashed = (...hours: number[]) =>
-  hours.reduce((story, ago) => story.exits(ago * HOUR, 1).is(ago * HOUR - 40, 'ready'), app());
-
-test('a single crash that is long over is not examined', async (t) => {
-  assert.deepEqual(await costOf(t, crashed(8)), { rows: [], counts: 0, reads: 0 });
-});
-
-test('the same crash is listed if it repeats earlier ones, also from before the timeline', async () => {
-  for (const earlier of [
-    [20, 14],
-    [70, 30],
-  ])
-    assert.equal((await rowOf(crashed(...earlier, 8))).urgency, 'warning');
-});
-
-test('a workload that is down with a stuck pod has each of its lines read once', async (t) => {
+test('a crash that is long over, and a pod that was unready for a moment, are not examined', async (t) => {
   const story = app()
+    .exits(8 * HOUR, 1)
+    .unready(1800)
+    .ready(1700);
+  assert.deepEqual(await costOf(t, story), { rows: [], counts: 0, reads: 0 });
+});
+
+test('a workload that is down costs one read for its example, and one count for its rollout', async (t) => {
+  const story = app()
+    .unscheduled(HOUR)
     .every(300, HOUR, 0, warning('FailedScheduling: 0/3 nodes are available', 'pod'))
-    .is(900, 'unscheduled', undefined, HOUR)
-    .isDown(800);
-  const { rows, reads } = await costOf(t, story);
-  assert.deepEqual(rows, ['critical: cannot be scheduled, 12 warnings, and has no ready pod']);
-  // The state of the pod, its newest warning, and the state of the workload.
-  assert.equal(reads, 3);
+    .every(5, 600, 0, 'ERROR dial db:5432: connection refused');
+  assert.deepEqual(await costOf(t, story), { rows: ['critical: cannot be scheduled'], counts: 1, reads: 1 });
 });
 
 const flooded = (name: string, from: number, to: number) =>

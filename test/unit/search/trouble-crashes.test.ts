@@ -1,10 +1,9 @@
-// Crashes that repeat, failed Jobs that are gone at once, and how their rows change over time.
+// How the rows of crashes and failed Jobs change over time, and their causes.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { PodStory } from '../../support/pod-story.ts';
 import {
   access,
-  ageOf,
   app,
   END_MS,
   HOUR,
@@ -17,30 +16,8 @@ import {
 } from '../../support/trouble.ts';
 import { linesIn, listerOf, momentsOf, stabilityOf } from '../../support/trouble-stability.ts';
 
-const DAY = 24 * HOUR;
-const LIMIT = 'BackoffLimitExceeded: Job has reached the specified backoff limit';
-const KILLED = 'Killing: Container app failed liveness probe, will be restarted';
-const RESTARTING = 'Container app waits for its restart';
-
-/** One workload, with a pod for each age. */
-function pods(ages: number[], act: (story: PodStory, ago: number) => PodStory, name = 'app'): PodStory {
-  const all = app(name);
-  for (const [at, ago] of ages.entries())
-    for (const line of act(app(name), ago).lines) {
-      const resource = { ...line.resource };
-      for (const field of ['k8s.pod.name', 'k8s.pod.uid']) if (resource[field]) resource[field] += at;
-      all.lines.push({ ...line, resource });
-    }
-  return all;
-}
-const exits = (story: PodStory, ago: number) => story.exits(ago, 1).is(ago - 40, 'ready');
-const runsOut = (story: PodStory, ago: number) => story.exits(ago, 137, 'OOMKilled').is(ago - 40, 'ready');
-const isKilled = (story: PodStory, ago: number) =>
-  story.event(ago + 1, 'warn', 'Unhealthy: Liveness probe failed').event(ago, 'info', KILLED);
 const once = (name = 'job') => app(name, { kind: 'Job' });
-const fails = (story: PodStory, ago: number) => story.exits(ago + 1, 1).event(ago, 'warn', LIMIT, 'workload');
-const alertsOf = async (story: PodStory) =>
-  (await rowsOf(story)).flatMap(({ urgency }) => (urgency === 'none' ? [] : urgency));
+const fails = (story: PodStory, ago: number) => story.exits(ago + 1, 1).fails(ago);
 
 /** The urgencies of the only row between two ages, each once in a row. */
 async function courseOf(story: PodStory, from: number, to: number, stride: number): Promise<string[]> {
@@ -58,115 +35,29 @@ async function courseOf(story: PodStory, from: number, to: number, stride: numbe
   return course;
 }
 
-describe('crashes that repeat', () => {
-  const daily = [2 * DAY + 300, DAY + 300, 300];
-  const WARNED: Record<string, [PodStory, problem: string]> = {
-    'once a day': [daily.reduce(exits, app()), '3× exited with code 1'],
-    'once a day, hours ago': [[2.5 * DAY, 1.5 * DAY, DAY / 2].reduce(exits, app()), '3× exited with code 1'],
-    'once a day, in a new pod each time': [
-      pods(daily, (story, ago) => exits(story, ago).is(ago - 200, 'deleted')),
-      '3× exited with code 1',
-    ],
-    'in eight replicas that run out of memory together': [
-      pods(Array(8).fill(300), runsOut),
-      '8× ran out of memory',
-    ],
-    'every eleven minutes': [[1400, 740, 80].reduce(exits, app()), '3× exited with code 1'],
-  };
-  for (const [name, [story, problem]] of Object.entries(WARNED))
-    it(`are a warning ${name}`, async () =>
-      assert.partialDeepStrictEqual(await rowOf(story), { urgency: 'warning', problem }));
-
-  const thrice = [2 * HOUR, HOUR, 100];
-  const QUIET: Record<string, PodStory> = {
-    'a week apart': [14 * DAY, 7 * DAY, 300].reduce(exits, app()),
-    'in eight replicas that exit together': pods(Array(8).fill(300), exits),
-    'while one node after the other boots': pods([1500, 1100, 700, 300], (story, ago) =>
-      [ago - 10, ago - 25].reduce(exits, story.exits(ago, 255, 'Unknown')).exits(ago - 100, 1),
-    ),
-    'while nodes shut down': pods(thrice, (story, ago) =>
-      story.event(ago + 30, 'info', 'Killing: Stopping container app').exits(ago, 137),
-    ),
-    'with 0, hours apart': thrice.reduce((story, ago) => story.is(ago, 'ready'), app()),
-    'as one kill with a long grace period': isKilled(app(), 200).exits(80, 137),
-    'in a rollout that was undone': pods([400, 300, 200], (story, ago) =>
-      story
-        .exits(ago, 137, 'OOMKilled')
-        .exits(ago - 40, 137, 'OOMKilled')
-        .is(60, 'deleted'),
-    ),
-  };
-  for (const [name, story] of Object.entries(QUIET))
-    it(`raise nothing ${name}`, async () => assert.deepEqual(await alertsOf(story), []));
-});
-
-describe('the count of a crash', () => {
-  const again = (ready: number) =>
-    [900, 880, 850, 800, 750]
-      .reduce((story, ago) => story.exits(ago, 1), app())
-      .is(ready, 'ready')
-      .exits(100, 1)
-      .exits(50, 1);
-
-  it('does not span ten minutes of readiness', async () => {
-    const [after, within] = [await rowOf(again(675)), await rowOf(again(600))];
-    assert.deepEqual([after.problem, ageOf(after.since)], ['2× exited with code 1', 100]);
-    assert.equal(within.problem, '7× exited with code 1');
-  });
-});
-
 describe('as time passes', () => {
-  for (const running of [60, 8 * MINUTE])
-    it(`a container that its probe kills after ${running} s stays critical, although only states show it`, async () => {
-      const story = isKilled(isKilled(app(), 2 * HOUR + 200).is(2 * HOUR + 160, 'ready'), 2 * HOUR + 100);
-      story.every(running + 300, 2 * HOUR, 0, (ago) =>
-        story.is(ago, 'ready').is(ago - running, 'restarting', RESTARTING),
-      );
-      assert.deepEqual(await courseOf(story, 2 * HOUR + 90, 0, 90), ['critical']);
-      assert.equal((await rowOf(story)).cause, 'Unhealthy: Liveness probe failed');
-    });
-
-  it('a loop whose pod waits for its restart has not ended', async () => {
-    const story = app()
-      .exits(HOUR, 1)
-      .exits(HOUR - 40, 1)
-      .is(HOUR - 70, 'restarting', RESTARTING);
-    assert.deepEqual(await courseOf(story, HOUR - 50, -HOUR / 2, 120), ['critical', 'ended']);
-    assert.equal((await rowOf(story)).urgency, 'critical');
+  it('a loop is listed at once, alerts after five minutes, and stays as ended after a rollback', async () => {
+    const story = app().crashLoops(HOUR, 1800, 'ERROR why').stops(1800).starts(1800);
+    const course = await courseOf(story, HOUR + 200, -HOUR, 60);
+    assert.deepEqual(course, ['unlisted', 'none', 'critical', 'ended', 'unlisted']);
   });
 
   it('a warning that has lasted for hours is listed as ended', async () => {
-    const story = [12 * HOUR, 10 * HOUR, 8 * HOUR].reduce(exits, app());
-    assert.deepEqual(await courseOf(story, 8 * HOUR - 9, 2 * HOUR, 600), ['warning', 'ended', 'unlisted']);
+    const story = [12, 10, 8].reduce((all, hours) => all.exits(hours * HOUR, 1), app());
+    assert.deepEqual(await courseOf(story, 8 * HOUR - 600, 2 * HOUR, 600), ['warning', 'ended', 'unlisted']);
   });
 
   it('a failed attempt is listed as ended once its retry succeeds', async () => {
     const story = once()
       .exits(HOUR, 1)
-      .completes(HOUR - 600);
-    assert.deepEqual(await courseOf(story.starts(HOUR - 9), HOUR - 1, -900, 200), [
-      'none',
-      'ended',
-      'unlisted',
-    ]);
-  });
-
-  it('repeated losses stay listed while the last one is in the period', async () => {
-    const story = app().every(1200, 2 * HOUR, HOUR, (ago, one) =>
-      one.exits(ago, 137, 'ContainerStatusUnknown'),
-    );
-    assert.deepEqual(await courseOf(story, 4790, 600, 200), ['warning', 'ended', 'unlisted']);
+      .starts(HOUR - 9)
+      .completes(HOUR - 200);
+    assert.deepEqual(await courseOf(story, HOUR - 2, -900, 200), ['none', 'ended', 'unlisted']);
   });
 
   const DEADLINE = 'DeadlineExceeded: Job was active longer than specified deadline';
   const JOBS: Record<string, [PodStory, urgency: string]> = {
-    'is deleted at once': [fails(once(), HOUR).is(HOUR - 4, 'deleted'), 'critical'],
-    'is deleted after it was down': [
-      fails(once().isDown(HOUR + 99), HOUR)
-        .is(HOUR - 4, 'deleted')
-        .isUp(HOUR - 60),
-      'critical',
-    ],
+    'is deleted at once': [fails(once(), HOUR).isDeleted(HOUR - 4), 'critical'],
     'succeeds under the same name': [
       fails(once(), HOUR)
         .starts(HOUR - 9)
@@ -175,7 +66,7 @@ describe('as time passes', () => {
     ],
     'missed its deadline, and then succeeds': [
       once()
-        .event(HOUR, 'warn', DEADLINE, 'workload')
+        .fails(HOUR, DEADLINE)
         .completes(HOUR - 20),
       'critical',
     ],
@@ -186,8 +77,8 @@ describe('as time passes', () => {
   };
   for (const [name, [story, urgency]] of Object.entries(JOBS))
     it(`a failed Job alerts for 15 minutes if it ${name}`, async () => {
-      assert.deepEqual(await courseOf(story, HOUR - 1, HOUR - 899, 90), [urgency]);
-      assert.deepEqual(await courseOf(story, HOUR - 901, 99, 400), ['ended']);
+      assert.deepEqual(await courseOf(story, HOUR - 2, HOUR - 899, 90), [urgency]);
+      assert.deepEqual(await courseOf(story, HOUR - 915, 99, 400), ['ended']);
     });
 });
 
@@ -195,8 +86,7 @@ describe('the failures that a crash loop prints', () => {
   const ERROR = "ERROR cannot load the rates: KeyError: 'CHF'";
   const OTHER = 'ERROR dial offers:80: connection refused';
   /** Its last exit is five minutes ago, and its pod is deleted after that. */
-  const rolledBack = (story: PodStory, ...lines: string[]) =>
-    looping(story, HOUR, 200, ...lines).is(290, 'deleted');
+  const rolledBack = (story: PodStory, ...lines: string[]) => looping(story, HOUR, 200, ...lines).stops(290);
   const stateOf = async (story: PodStory, seconds = HOUR) =>
     (await rowsOf(story, { seconds })).map(({ kind, ended }) => `${kind} ${ended ? 'ended' : 'goes on'}`);
 
@@ -209,9 +99,10 @@ describe('the failures that a crash loop prints', () => {
   for (const [name, story] of Object.entries({
     'they began long before the loop': app().every(5 * MINUTE, 2 * HOUR, HOUR, ERROR),
     'they continue after its last exit': app().writes(100, ERROR),
-    'a replica that never exits prints them too': pods([HOUR - 20], (one, ago) =>
-      one.every(4 * MINUTE, ago, 320, ERROR),
-    ),
+    'a replica that never exits prints them too': app()
+      .pod(1)
+      .every(4 * MINUTE, HOUR - 20, 320, ERROR)
+      .pod(0),
     'they are another failure': app().every(4 * MINUTE, HOUR - 20, 0, OTHER),
   }))
     it(`go on if ${name}`, async () =>
@@ -225,26 +116,42 @@ describe('the failures that a crash loop prints', () => {
   it('go on if another container of the pod prints them', async () => {
     const story = app().every(4 * MINUTE, HOUR - 20, 320, ERROR);
     for (const { resource } of story.lines) resource['k8s.container.name'] = 'proxy';
-    assert.deepEqual(await stateOf(looping(story, HOUR, 200).is(260, 'ready')), ['errors goes on']);
+    assert.deepEqual(await stateOf(looping(story, HOUR, 200).stops(290)), ['errors goes on']);
   });
 
-  it('go on if the exits only follow a boot', async () => {
-    const story = app().exits(150, 255, 'Unknown');
-    for (const ago of [120, 105, 75, 25])
-      story
-        .writes(ago + 12, ERROR, ERROR)
-        .writes(ago, ERROR, ERROR)
-        .exits(ago, 1);
+  it('go on if no watcher judges the loop', async () => {
+    const story = looping(app('app', { hasOldWatcher: true }), HOUR, 200, ERROR);
     assert.deepEqual(await stateOf(story), ['errors goes on']);
   });
 
   it('go on if each pod exits only once, when it is replaced', async () => {
-    const replaced = (one: PodStory, ago: number) =>
-      one
+    const story = app();
+    for (const ago of [820, 640, 460, 280, 100])
+      story
+        .starts(ago + 61)
         .every(5, ago + 60, ago, ERROR)
         .stops(ago)
         .exits(ago - 1, 143);
-    assert.deepEqual(await stateOf(pods([820, 640, 460, 280, 100], replaced)), ['errors goes on']);
+    assert.deepEqual(await stateOf(story), ['errors goes on']);
+  });
+});
+
+describe('the cause of a run that printed nothing', () => {
+  it('is its termination message, which only the Event has', async () => {
+    const story = app().exits(60, 1, 'Error', 'the licence has expired');
+    const row = await rowOf(story);
+    assert.equal(row.cause, 'the licence has expired');
+    assert.match(row.example.line, /exited with code 1/);
+    assert.equal(
+      (await rowOf(app().writes(61, 'ERROR why').exits(60, 1, 'Error', 'bye'))).cause,
+      'ERROR why',
+    );
+  });
+
+  it("is the record's message if the Event is lost, and never that of an earlier run", async () => {
+    const story = app().exits(100, 2, 'Error', 'an earlier message').exits(60, 1);
+    story.lines.pop();
+    assert.equal((await rowOf(story)).cause, 'Container app exited with code 1');
   });
 });
 
@@ -288,5 +195,32 @@ describe('the cause of a report without levels', () => {
     const levelled = app().writes(80, 'ERROR no cache', 'INFO going on', ...banner);
     for (const story of [later, levelled])
       assert.match((await rowOf(story.writes(61, 'bind: permission denied').exits(60, 1))).cause, /^bind/);
+  });
+});
+
+describe('the cause of a long report', () => {
+  const error = (text: string) => `2027-01-04 14:15:42.949144+00:00 [error] <0.144.0> ${text}`;
+  const FIRST = "You've tried to set heartbeet, but there is no setting with that name.";
+  const LAST =
+    'Kernel pid terminated (application_controller) ("{application_start_failure,rabbitmq_prelaunch}")';
+  /** As RabbitMQ 4.2 writes it. */
+  const REPORT = [
+    '  Did you mean one of these?',
+    '    heartbeat',
+    'Error preparing configuration in phase transform_datatypes:',
+    'BOOT FAILED',
+    'Error during startup: {error,failed_to_prepare_configuration}',
+    '    supervisor: {local,rabbit_prelaunch_sup}',
+    '    errorContext: start_error',
+    '    offender: [{pid,undefined},',
+    '               {restart_type,transient},',
+  ].map(error);
+
+  it('is the error that began it', async () => {
+    for (const times of [1, 10]) {
+      const story = app().writes(90, error('an earlier error')).writes(63, error(FIRST));
+      story.writes(62, ...Array(times).fill(REPORT).flat()).writes(60.5, LAST);
+      assert.match((await rowOf(story.exits(60, 1))).cause.split('\n')[0], /tried to set heartbeet/);
+    }
   });
 });

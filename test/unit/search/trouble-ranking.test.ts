@@ -9,7 +9,7 @@ test('rows are sorted by urgency, then by blame and kind, and the limit cuts the
   };
   using logger = loggerWith([
     app('once').writes(20, 'ERROR no licence').exits(20, 1),
-    repeating('edge', access(503)),
+    repeating('edge', access(503)).every(2, 10 * MINUTE, 0, access(200)),
     repeating('db', 'ERROR could not write to file: no space left on device'),
     looping(app('cart'), 30 * MINUTE, 0, 'ERROR dial tcp db:5432: connection refused'),
   ]);

@@ -3,17 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { Scans } from '../../../src/search/trouble/scans.ts';
 import type { PodStory } from '../../support/pod-story.ts';
-import {
-  access,
-  ageOf,
-  app,
-  HOUR,
-  loggerWith,
-  looping,
-  rowOf,
-  rowsOf,
-  troubleOf,
-} from '../../support/trouble.ts';
+import { access, ageOf, app, HOUR, loggerWith, rowOf, rowsOf, troubleOf } from '../../support/trouble.ts';
 
 const lines =
   (...texts: (string | object)[]) =>
@@ -291,9 +281,8 @@ describe('the cause of 5xx', () => {
 describe('the rows', () => {
   it('of one urgency begin with the workload that the errors of others name', async () => {
     const rows = await rowsOf([
-      looping(app('cart'), 600, 0, 'ERROR the server "store-rw" has no free connection for /api/cart'),
-      looping(
-        app('report', { namespace: 'office' }),
+      app('cart').crashLoops(600, 0, 'ERROR the server "store-rw" has no free connection for /api/cart'),
+      app('report', { namespace: 'office' }).crashLoops(
         600,
         0,
         'ERROR store.shop.svc:5432 has no free connection',
@@ -308,7 +297,7 @@ describe('the rows', () => {
 
   it('have their causes though an earlier workload takes all the time that it gets', async (t) => {
     using logger = loggerWith([
-      looping(app('slow'), 600, 0, 'ERROR why'),
+      app('slow').every(10, 300, 0, 'ERROR why'),
       app('quick').every(10, 300, 0, 'WARN call failed'),
     ]);
     const { newest } = Scans.prototype;
@@ -319,6 +308,6 @@ describe('the rows', () => {
       return newest.call(this, limit, wanted);
     });
     const { trouble, complete } = await troubleOf(logger);
-    assert.deepEqual([trouble.map(({ cause }) => cause), complete], [[undefined, 'WARN call failed'], false]);
+    assert.deepEqual([trouble.map(({ cause }) => cause), complete], [['WARN call failed', undefined], false]);
   });
 });

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Collectors } from '../../../src/logger/health/collectors.ts';
-import { app, END_MS, HOUR, loggerWith, looping } from '../../support/trouble.ts';
+import { app, END_MS, HOUR, loggerWith } from '../../support/trouble.ts';
 
 /** The collector falls silent at this age. */
 const CUT = 2 * HOUR;
@@ -17,7 +17,11 @@ const logging = (name: string, node: string, to: number) =>
 const failing = (name: string, node: string, to: number) =>
   logging(name, node, to).every(3, CUT + 400, to, REFUSED);
 const crashing = (name: string, node: string, to: number) =>
-  looping(app(name, { node }), CUT + 1000, to, 'ERROR no config').is(CUT + 60, 'restarting');
+  app(name, { node })
+    .crashLoops(CUT + 1000, to, 'ERROR no config')
+    .watchedUntil(to);
+
+const isOver = ({ text }) => text.includes('"over"');
 
 interface World {
   /** The senders that fall silent, and the age at which they are back. */
@@ -71,7 +75,8 @@ async function listsOf(
 test('the rows of a silent cluster stay as they were, second by second, and end once after it is back', async (t) => {
   const back = CUT - 1800;
   const stories = [failing('cart', 'a', CUT), crashing('mail', 'b', CUT), logging('web', 'b', CUT)];
-  stories[1].is(back, 'deleted');
+  // This is the watcher's first record after the silence.
+  stories[1].lines.push(crashing('mail', 'b', CUT).stops(back).watchedUntil(0).records.findLast(isOver));
   for (const story of [stories[0], stories[2]]) story.every(15, back, back - 300, 'INFO ok');
   const listAt = await listsOf(t, stories, { silent: ['a', 'b', 'watcher'], back, remote: 'eu' });
   for (const ago of [
@@ -128,7 +133,9 @@ test('a silent node keeps only its own rows, and its workloads do not look silen
 test('the rows of a dead node end when Kubernetes removes its pods', async (t) => {
   const stories = [
     failing('cart', 'a', CUT).stops(CUT - 340),
-    crashing('mail', 'a', CUT).is(CUT - 340, 'deleted'),
+    crashing('mail', 'a', CUT)
+      .stops(CUT - 340)
+      .watchedUntil(0),
   ];
   const listAt = await listsOf(t, stories, { silent: ['a'] });
   const { ongoing } = await listAt(CUT - 200);
@@ -142,7 +149,9 @@ test('the rows of a dead node end when Kubernetes removes its pods', async (t) =
 test('a silent pod for Events keeps crashes and their urgency, but not the failures that lines show', async (t) => {
   const stories = [
     crashing('mail', 'a', CUT),
-    app('slow', { node: 'a' }).is(CUT + 10, 'waiting'),
+    app('slow', { node: 'a' })
+      .waits(CUT + 50)
+      .watchedUntil(CUT),
     failing('cart', 'a', CUT).every(15, CUT, 0, 'INFO ok'),
   ];
   const listAt = await listsOf(t, stories, { silent: ['watcher'] });
@@ -173,7 +182,9 @@ test('a new leader does not bring back a failure that was the last output of a q
 
 test('the list of a new leader is complete if the last Event was harmless, but not if it raised an alert', async (t) => {
   const stories = [
-    logging('once', 'a', 0).is(START, 'ready').exits(CUT, 1),
+    logging('once', 'a', 0)
+      .exits(CUT, 1)
+      .watchedUntil(CUT - 5),
     crashing('mail', 'a', CUT).every(15, CUT, 0, 'INFO ok'),
   ];
   const listAt = await listsOf(t, stories, { silent: [], leads: 1800 });
@@ -188,8 +199,9 @@ test('a new leader that does not hear the pod for Events brings back no Job that
   const failed = (name: string, ago: number) =>
     app(name, { kind: 'Job', node: 'a' })
       .exits(ago + 2, 1)
-      .event(ago + 1, 'warn', 'BackoffLimitExceeded: Job has reached the specified backoff limit', 'workload')
-      .is(ago, 'deleted');
+      .fails(ago + 1)
+      .isDeleted(ago)
+      .watchedUntil(1800);
   const stories = [failed('old', CUT), failed('recent', 1900), logging('web', 'a', 0)];
   const listAt = await listsOf(t, stories, { silent: ['watcher'], leads: 1800 });
   for (const ago of [1780, 1700, 1500]) {

@@ -6,7 +6,7 @@ import { Census } from '../../../src/search/trouble/census.ts';
 import { CutShort, Scans } from '../../../src/search/trouble/scans.ts';
 import { Timeline } from '../../../src/search/trouble/timeline.ts';
 import { Workloads } from '../../../src/search/trouble/workloads.ts';
-import type { PodStory } from '../../support/pod-story.ts';
+import { linesOf, type PodStory } from '../../support/pod-story.ts';
 import { SEED } from '../../support/random.ts';
 import {
   access,
@@ -42,7 +42,9 @@ describe('a crash', () => {
         ],
       );
     }
-    assert.equal((await rowOf(looping(app(), 30 * HOUR, 0, 'bye'))).orEarlier, true);
+    const long = await rowOf(looping(app(), 30 * HOUR, 0, 'bye'));
+    assert.deepEqual([ageOf(long.since), long.orEarlier], [30 * HOUR, false]);
+    assert.equal((await rowOf(app().every(60, 30 * HOUR, 0, access(502)))).orEarlier, true);
   });
 
   it('takes no line of the next run or the one before, also if runs have no numbers', async () => {
@@ -139,9 +141,10 @@ describe('a crash', () => {
   it('of a Job stays until a run succeeds', async () => {
     const failed = job()
       .writes(7 * HOUR, 'ERROR why')
-      .exits(7 * HOUR, 1);
+      .exits(7 * HOUR, 1)
+      .fails(7 * HOUR - 1);
     assert.equal((await rowOf(failed)).ended, undefined);
-    assert.equal(ageOf((await rowOf(failed.starts(HOUR).completes(HOUR - 9))).ended), HOUR - 9);
+    assert.equal(ageOf((await rowOf(failed.starts(HOUR).completes(HOUR - 9))).ended), HOUR - 10);
     assert.deepEqual(await rowsOf(failed, { seconds: HOUR / 2 }), []);
   });
 });
@@ -214,6 +217,7 @@ describe('a workload that does not crash', () => {
     ],
     'lacks its image': [
       app()
+        .waits(4 * HOUR)
         .event(4 * HOUR, 'warn', PULL)
         .every(300, 4 * HOUR, 0, warning('Failed: Error: ImagePullBackOff')),
       /^cannot start/,
@@ -221,14 +225,14 @@ describe('a workload that does not crash', () => {
       4 * HOUR,
     ],
     'finds no node': [
-      app().event(1200, 'warn', 'FailedScheduling: 0/3 nodes', 'pod'),
+      app().unscheduled(1200).event(1200, 'warn', 'FailedScheduling: 0/3 nodes', 'pod'),
       /^cannot be scheduled/,
       /0\/3/,
       1200,
     ],
     'stays unready': [
-      app().every(300, HOUR, 0, warning('Unhealthy: Readiness probe failed: 503')),
-      /^fails its probe/,
+      app().unready(HOUR).every(300, HOUR, 0, warning('Unhealthy: Readiness probe failed: 503')),
+      /^is not ready/,
       /503/,
       HOUR,
     ],
@@ -267,11 +271,16 @@ describe('a workload that does not crash', () => {
       .starts(55),
     'was unready at its start': app()
       .starts(100)
-      .every(10, 100, 30, warning('Unhealthy: Readiness probe failed')),
+      .unready(101)
+      .every(10, 100, 40, warning('Unhealthy: Readiness probe failed'))
+      .ready(40),
     'has got its node': app()
+      .starts(200)
+      .unscheduled(201)
       .event(200, 'warn', 'FailedScheduling: 0/3', 'pod')
+      .ready(100)
       .event(100, 'info', 'Scheduled: done', 'pod'),
-    'has lost its pod with the wrong image': app().event(200, 'warn', PULL).stops(100),
+    'has lost its pod with the wrong image': app().waits(200).event(200, 'warn', PULL).stops(100),
     'was scaled to zero': steady().stops(HOUR),
     'said that it shuts down': steady().writes(HOUR, 'shutting down'),
     'went with its namespace': [steady('one'), steady('two')],
@@ -294,7 +303,7 @@ describe('the list', () => {
     app('b-silent').every(30, 2 * HOUR, HOUR, 'took 1'),
     app('c-errors').exits(1800, 1).every(10, 600, 0, 'ERROR why'),
     app('d-requests').every(10, 600, 0, access(502)).every(10, 600, 0, 'ERROR why'),
-    looping(app('e-crash'), 600, 0, 'ERROR why'),
+    app('e-crash').crashLoops(600, 0, 'ERROR why'),
   ];
 
   it('has one row for each workload, the worst first', async () => {
@@ -321,17 +330,17 @@ describe('the list', () => {
     const { trouble, checked, title } = await troubleOf(logger);
     assert.deepEqual(
       trouble.map(({ cause }) => cause),
-      ['ERROR why', undefined, undefined, undefined],
+      ['ERROR why', undefined, undefined],
     );
     assert.match(checked, /may be missing: time ran out/);
-    assert.equal(title, 'At least 3 workloads in trouble now, 1 earlier');
+    assert.equal(title, 'At least 3 workloads in trouble');
     assert.deepEqual(
       trouble.map(({ partial, problem }) => [partial, problem.startsWith('at least ')]),
-      [[undefined, false], ...Array(3).fill([true, true])],
+      [[undefined, false], ...Array(2).fill([true, true])],
     );
   });
 
-  it('marks every row as partial if the counts were cut short, and none in a complete list', async (t) => {
+  it("marks every row but a verdict's as partial if the counts were cut short, and none in a complete list", async (t) => {
     using logger = loggerWith(stories);
     const whole = (await troubleOf(logger)).trouble;
     assert.ok(whole.every((row) => !('partial' in row) && !row.problem.includes('at least')));
@@ -342,7 +351,11 @@ describe('the list', () => {
     });
     const { trouble } = await troubleOf(logger);
     assert.ok(trouble.length > 3);
-    for (const { workload, partial, problem, count, since, orEarlier } of trouble) {
+    const isCrash = ({ kind }) => kind === 'crash';
+    assert.deepEqual(trouble.filter(isCrash), whole.filter(isCrash));
+    for (const { workload, partial, problem, count, since, orEarlier } of trouble.filter(
+      (one) => !isCrash(one),
+    )) {
       const row = whole.find((one) => one.workload === workload);
       assert.deepEqual([partial, count, since, orEarlier], [true, row.count, row.since, row.orEarlier]);
       assert.equal(problem, count === 0 ? row.problem : row.problem.replace(/\d/, 'at least $&'));
@@ -377,12 +390,12 @@ describe('the list', () => {
     await fc.assert(property, { numRuns: 15, seed: SEED });
   });
 
-  it('does not call it well when only old lines or a part of the warnings were checked', async () => {
+  it('does not call it well when only old lines or a part of the workloads were checked', async () => {
     using logger = loggerWith([app().writes(2 * HOUR, 'listening')]);
     const whole = await troubleOf(logger, { query: 'namespace:=shop' });
     assert.equal(whole.title, 'No recent lines to check');
     assert.doesNotMatch(whole.checked + (await troubleOf(logger)).checked, /leave out/);
-    assert.match((await troubleOf(logger, { query: 'container:=app' })).checked, /leave out warnings/);
+    assert.match((await troubleOf(logger, { query: 'container:=app' })).checked, /leave out workloads/);
   });
 
   it('gives the same rows once the older lines are only in the bucket', async () => {
@@ -407,7 +420,8 @@ describe('the list', () => {
   });
 
   it("takes no cause from a named cluster's workload of the same name", async () => {
-    const other = app().writes(50, 'ERROR theirs').exits(50, 1);
+    const other = app('app', { hasOldWatcher: true });
+    other.lines.push(...linesOf([app().writes(50, 'ERROR theirs').exits(50, 1)]));
     for (const { resource } of other.lines) resource['k8s.cluster.name'] = 'east';
     const rows = await rowsOf([app().writes(100, 'ERROR ours').exits(100, 1), other]);
     assert.deepEqual(rows.map(({ cause }) => cause).sort(), ['ERROR ours', 'ERROR theirs']);
