@@ -20,15 +20,15 @@ export const TROUBLE_MUTANTS = mutantsOf({
     verdicts,
   ],
   'trouble: a filter by pod hides the newest record': [
-    VERDICTS,
-    'yield* this.#scan(true);',
-    'return;',
+    COLLECTOR,
+    'this.#verdicts.read(true)',
+    'this.#verdicts.read(false)',
     verdicts,
   ],
   'trouble: a replaced record of an old watcher returns': [
     VERDICTS,
-    'delete newest.other;',
-    'return true;',
+    'other.timeMs < sinceMs',
+    'false',
     verdicts,
   ],
   'trouble: the verdicts wait for the census': [

@@ -3,8 +3,7 @@
 import { TROUBLE_KINDS, URGENCIES } from '../../contract/trouble.ts';
 import { compareTexts } from '../aggregate/aggregator.ts';
 import type { Identity } from './counter.ts';
-import type { Finding } from './rule.ts';
-import { urgencyOf } from './urgency.ts';
+import { type Finding, urgencyOf } from './rule.ts';
 import { selectorOf } from './workloads.ts';
 
 /**
@@ -17,7 +16,7 @@ const HOSTS =
 export const rankOf = ({ kind, ended }: Finding): number =>
   TROUBLE_KINDS.indexOf(kind) + (ended === undefined ? 0 : TROUBLE_KINDS.length);
 
-const urgencyRankOf = (finding: Finding): number =>
+export const urgencyRankOf = (finding: Finding): number =>
   finding.ended === undefined ? URGENCIES.indexOf(urgencyOf(finding)) : -1;
 
 const keyOf = (...names: (string | null | undefined)[]): string => JSON.stringify(names);

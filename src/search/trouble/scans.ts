@@ -149,20 +149,15 @@ export class Scans {
     throw new CutShort('time ran out');
   }
 
-  /** The newest lines come first. The sink bounds its own memory. */
-  async *#walk(wanted: Wanted, sink: Sink): Sliced<void> {
+  /** The newest lines come first. The sink bounds its own memory. Throws CutShort. */
+  async *walk(wanted: Wanted, sink: Sink): Sliced<void> {
     const aggregator: Omit<Aggregator, 'result' | 'shrink'> = Object.assign(sink, { sizeBytes: 0 });
     yield* this.#run(newestFirst(this.#partitionsOf(wanted), aggregator as Aggregator, () => 0));
   }
 
   /** Throws CutShort. */
   count(wanted: Wanted, plan: CountPlan): Sliced<void> {
-    return this.#walk(wanted, new Counter(plan));
-  }
-
-  /** Reads every match. Throws CutShort. */
-  read(wanted: Wanted, take: Sink['take']): Sliced<void> {
-    return this.#walk(wanted, { take });
+    return this.walk(wanted, new Counter(plan));
   }
 
   /** The number of matches and the times of the first and the last, without reading them. Null if there is none. Throws CutShort. */

@@ -2,17 +2,16 @@
 import { HOLDS_MS } from '../../contract/pod-states.ts';
 import { URGENCIES } from '../../contract/trouble.ts';
 import { grouped } from '../../lib/text.ts';
-import { copyOf } from '../aggregate/aggregator.ts';
 import { type Entry, ownReaderOf } from '../fields/entry.ts';
 import type { Period } from '../protocol/types.ts';
 import type { Sink } from '../scan/walk.ts';
 import { identityIn } from './counter.ts';
 import { LISTED_PROBLEMS, STATES } from './events.ts';
 import { type Line, lineOf } from './lines.ts';
-import type { Finding, Rule } from './rule.ts';
+import { urgencyRankOf } from './ranking.ts';
+import { type Finding, isMoreUrgent, type Rule } from './rule.ts';
 import type { Scans, Sliced } from './scans.ts';
 import { MINUTE_MS } from './timeline.ts';
-import { isMoreUrgent, urgencyOf } from './urgency.ts';
 import type { Workload, Workloads } from './workloads.ts';
 
 /** A watcher of 0.12.0 repeats its records every half hour. */
@@ -35,7 +34,7 @@ type Newest = Partial<Record<'provisional' | 'other', Line>>;
 function sourceKeyOf(entry: Entry, topicId: string): string {
   const names = SOURCE_READERS.map((read) => read(entry)[0]);
   const at = names.findIndex(Boolean);
-  return `${topicId} ${at} ${names[at]}`;
+  return JSON.stringify([topicId, at, names[at]]);
 }
 
 function findingOf(record: Line): Finding {
@@ -54,20 +53,21 @@ function findingOf(record: Line): Finding {
   };
 }
 
-/** Of two with the same urgency, the one that began first, so that a row does not alternate between them. */
-function moreUrgentOf(one: Finding | undefined, other: Finding | undefined): Finding | undefined {
-  if (one === undefined || other === undefined) return one ?? other;
-  if (one.urgency === other.urgency) return other.since < one.since ? other : one;
-  return isMoreUrgent(urgencyOf(other), urgencyOf(one)) ? other : one;
+/** The problem of a record that still holds. */
+function heldOf(record: Line | undefined, nowMs: number): Finding | undefined {
+  const state = record?.fields.pod_state;
+  if (record === undefined || state === 'over' || state === 'up') return undefined;
+  return nowMs - record.timeMs <= (state === 'down' ? OLD_HOLDS_MS : HOLDS_MS)
+    ? findingOf(record)
+    : undefined;
 }
 
-/** The scans reach back only as far as a record holds. A new watcher's clocks start late, so its record yields to a more urgent one. */
-function openIn({ provisional, other }: Newest): Finding | undefined {
-  const state = other?.fields.pod_state;
-  const held = other && (state === 'open' || state === 'down') ? findingOf(other) : undefined;
-  if (provisional === undefined || provisional.timeMs < (other?.timeMs ?? 0)) return held;
-  const newest = findingOf(provisional);
-  return held && isMoreUrgent(urgencyOf(held), urgencyOf(newest)) ? held : newest;
+/** A new watcher's clocks start late, so its record yields to a more urgent one. */
+function openIn({ provisional, other }: Newest, nowMs: number): Finding | undefined {
+  const held = heldOf(other, nowMs);
+  const newest = heldOf(provisional, nowMs);
+  if (newest === undefined || (provisional?.timeMs ?? 0) < (other?.timeMs ?? 0)) return held;
+  return held && isMoreUrgent(held, newest) ? held : newest;
 }
 
 export class Verdicts {
@@ -85,18 +85,8 @@ export class Verdicts {
     this.#untilMs = untilMs;
   }
 
-  /** Finds the workloads that have a verdict. Throws CutShort. */
-  async *read(): Sliced<void> {
-    yield* this.#scan(false);
-    yield* this.readUnfiltered();
-  }
-
-  /** A filter by pod or node finds a workload, but its newest record may blame another pod. Throws CutShort. */
-  async *readUnfiltered(): Sliced<void> {
-    if (this.#scans.selectsParts) yield* this.#scan(true);
-  }
-
-  async *#scan(isWhole: boolean): Sliced<void> {
+  /** Finds the workloads that have a verdict, or with `isWhole` reads those that are known without the user's filter. Throws CutShort. */
+  async *read(isWhole: boolean): Sliced<void> {
     const take: Sink['take'] = (entry, records, recordIndex, range) => {
       const identity = identityIn(entry);
       const workload =
@@ -109,25 +99,13 @@ export class Verdicts {
     };
     const untilMs = this.#untilMs;
     const sinceMs = Math.max(0, untilMs - HOLDS_MS);
-    yield* this.#scans.read({ query: CURRENT, period: { sinceMs, untilMs }, isWhole }, take);
+    yield* this.#scans.walk({ query: CURRENT, period: { sinceMs, untilMs }, isWhole }, { take });
     const earlier = { sinceMs: Math.max(0, untilMs - OLD_HOLDS_MS), untilMs: sinceMs };
-    yield* this.#scans.read({ query: `${STATES} AND ${OLD_STATES}`, period: earlier, isWhole }, take);
-    yield* this.#dropReplaced(earlier);
-  }
-
-  /** A newer watcher's record of that time no longer holds, but it has replaced the old `down` before it. */
-  async *#dropReplaced(earlier: Period): Sliced<void> {
-    for (const [workload, { record }] of [...this.open]) {
-      if (record === undefined || record.timeMs >= earlier.untilMs) continue;
-      const period = { ...earlier, sinceMs: record.timeMs };
-      const query = `${STATES} AND pod_state:(open OR over)`;
-      yield* this.#scans.read({ workload, query, period, isWhole: true }, (entry, _records, _at, range) => {
-        const newest = this.#newest.get(workload)?.get(sourceKeyOf(entry, range.partition.topicId));
-        if (newest?.other === record) delete newest.other;
-        return true;
-      });
-      this.#judge(workload);
-    }
+    yield* this.#scans.walk({ query: `${STATES} AND ${OLD_STATES}`, period: earlier, isWhole }, { take });
+    // A newer watcher's record of that time no longer holds, but it has replaced the old `down` before it.
+    for (const [workload, sources] of this.#newest)
+      if (sources.values().some(({ other }) => other && other.timeMs < sinceMs))
+        yield* this.#scans.walk({ workload, query: CURRENT, period: earlier, isWhole: true }, { take });
   }
 
   #keep(workload: Workload, key: string, entry: Entry, readLine: () => Line): void {
@@ -136,16 +114,13 @@ export class Verdicts {
     const slot = readState(entry)[0] === 'provisional' ? 'provisional' : 'other';
     const known = newest[slot];
     if (known ? known.timeMs >= entry.timeMs : !this.#workloads.reserve(RECORD_BYTES)) return;
-    newest[slot] = readLine();
-    sources.set(copyOf(key), newest);
-    this.#judge(workload);
-  }
-
-  #judge(workload: Workload): void {
-    const sources = [...(this.#newest.get(workload)?.values() ?? [])];
-    const finding = sources.map(openIn).reduce(moreUrgentOf, undefined);
-    if (finding === undefined) this.open.delete(workload);
-    else this.open.set(workload, finding);
+    sources.set(key, { ...newest, [slot]: readLine() });
+    // Of equally urgent problems, the oldest gives the row, so that it does not alternate between them.
+    const [worst] = [...sources.values()]
+      .flatMap((one) => openIn(one, this.#untilMs) ?? [])
+      .sort((one, other) => urgencyRankOf(other) - urgencyRankOf(one) || one.since - other.since);
+    if (worst === undefined) this.open.delete(workload);
+    else this.open.set(workload, worst);
   }
 }
 

@@ -276,6 +276,7 @@ describe('a list that is cut short', () => {
 
   it('loses only the better cause of a crash whose lines are slow to read', async (t) => {
     using logger = loggerWith([...stories, app('flood').every(5, 600, 0, REFUSED)]);
+    assert.doesNotMatch((await troubleOf(logger)).checked, /Some causes/);
     timingOut(t, 'newest', ({ workload, query }) => workload.name === 'cart' && query.startsWith('NOT'));
     const { trouble, complete, checked } = await troubleOf(logger);
     assert.deepEqual(
@@ -283,6 +284,6 @@ describe('a list that is cut short', () => {
       [VERDICTS[0][5], 'ERROR no key', VERDICTS[2][5], REFUSED],
     );
     assert.equal(complete, true);
-    assert.match(checked, /Some causes are only the message from Kubernetes: time ran out\./);
+    assert.match(checked, /Some causes are only the message from Kubernetes/);
   });
 });

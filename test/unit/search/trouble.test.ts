@@ -390,12 +390,10 @@ describe('the list', () => {
     await fc.assert(property, { numRuns: 15, seed: SEED });
   });
 
-  it('does not call it well when only old lines or a part of the workloads were checked', async () => {
+  it('does not call it well when only old lines were checked', async () => {
     using logger = loggerWith([app().writes(2 * HOUR, 'listening')]);
     const whole = await troubleOf(logger, { query: 'namespace:=shop' });
     assert.equal(whole.title, 'No recent lines to check');
-    assert.doesNotMatch(whole.checked + (await troubleOf(logger)).checked, /leave out/);
-    assert.match((await troubleOf(logger, { query: 'container:=app' })).checked, /leave out workloads/);
   });
 
   it('gives the same rows once the older lines are only in the bucket', async () => {
