@@ -24,7 +24,9 @@ export interface PodFacts {
   /** `idle` is neither ready nor expected to be. A `leaving` pod is marked for deletion, and its controller waits for that. */
   readonly state: 'ready' | 'lacking' | 'leaving' | 'idle';
   readonly sinceMs: number;
-  readonly restarts: number;
+  readonly hasRestarted: boolean;
+  /** It has become unready after it was ready. */
+  readonly hasRelapsed: boolean;
   readonly reason?: Reason;
 }
 
@@ -46,6 +48,8 @@ const REPLACING_KINDS: readonly unknown[] = [undefined, 'ReplicaSet', 'Replicati
 /** Of a run that was lost with its node. */
 const LOST_REASONS: readonly unknown[] = ['Unknown', 'ContainerStatusUnknown'];
 const SIGTERM_CODE = 143;
+/** The kubelet reports the first status of a pod within this time. */
+const START_MS = 30_000;
 
 const containersOf = ({ status }: V1Pod): V1ContainerStatus[] => [
   ...(status?.initContainerStatuses ?? []),
@@ -82,8 +86,11 @@ function reasonOf(pod: V1Pod): Reason {
 export function podFactsOf(pod: V1Pod): PodFacts {
   const { metadata = {}, spec, status } = pod;
   const ready = status?.conditions?.find(({ type }) => type === 'Ready');
-  const restarts = containersOf(pod).reduce((sum, one) => sum + one.restartCount, 0);
-  const facts = { sinceMs: msOf(ready?.lastTransitionTime ?? metadata.creationTimestamp), restarts };
+  const sinceMs = msOf(ready?.lastTransitionTime ?? metadata.creationTimestamp);
+  // A pod that was never ready has had this condition since its start.
+  const startMs = status?.startTime ? msOf(status.startTime) : sinceMs;
+  const hasRelapsed = ready?.status === 'False' && sinceMs - startMs > START_MS;
+  const facts = { sinceMs, hasRelapsed, hasRestarted: containersOf(pod).some((one) => one.restartCount > 0) };
   const completes = (spec?.restartPolicy ?? 'Always') !== 'Always';
   const hasEnded = status?.phase === 'Succeeded' || status?.phase === 'Failed';
   if (metadata.deletionTimestamp) {
@@ -93,8 +100,8 @@ export function podFactsOf(pod: V1Pod): PodFacts {
     // The timestamp is the end of the grace period. A pod that was ready until it was marked may take that long.
     const overdueMs = msOf(metadata.deletionTimestamp);
     const markedMs = overdueMs - 1000 * (metadata.deletionGracePeriodSeconds ?? 0);
-    const sinceMs = ready?.status === 'False' && facts.sinceMs < markedMs ? facts.sinceMs : overdueMs;
-    return { restarts, sinceMs, state: 'leaving', reason: { problem: 'is not ready', message } };
+    const lacksMs = ready?.status === 'False' && sinceMs < markedMs ? sinceMs : overdueMs;
+    return { ...facts, sinceMs: lacksMs, state: 'leaving', reason: { problem: 'is not ready', message } };
   }
   if (hasEnded) return { ...facts, state: 'idle' };
   // A pod that runs to completion serves nobody, so it works once it has started. A gate holds a pod back on purpose.

@@ -27,26 +27,18 @@ interface Tracked {
   readonly reporter: Reporter;
 }
 
+/** A pod or an owner. */
 interface Seen {
   readonly tracked: Tracked;
-  /** The latest list that had the object. */
+  readonly source: PodIdentity;
+  /** The latest list that had it. */
   readonly list: number | undefined;
+  /** The crashes that a pod's status has shown last. */
+  readonly crashIds?: readonly string[];
 }
 
-interface SeenPod extends Seen {
-  readonly pod: PodIdentity;
-  /** The crashes that its status has shown last. */
-  readonly crashIds: readonly string[];
-}
-
-const sourceOf = (owner?: PodIdentity['owner'], collect?: string): PodIdentity => ({
-  name: undefined,
-  uid: undefined,
-  labels: undefined,
-  node: undefined,
-  owner,
-  collect,
-});
+/** Of a record that blames no pod. */
+const sourceOf = (owner?: PodIdentity['owner'], collect?: string): PodIdentity => ({ owner, collect });
 
 /** Such as `k8s.deployment.name=web`. It is empty for a pod without a workload, and for other kinds of objects. */
 const workloadNameOf = ({ owner, labels }: PodIdentity): string =>
@@ -54,12 +46,21 @@ const workloadNameOf = ({ owner, labels }: PodIdentity): string =>
 
 export class Problems {
   readonly #all = new Map<string, Tracked>();
-  /** By `NAMESPACE/UID`, because a static pod chooses its uid. */
-  readonly #pods = new Map<string, SeenPod>();
-  /** By kind, and then by `NAMESPACE/NAME`. */
-  readonly #owners = new Map<string, Map<string, Seen & { readonly name: string }>>();
+  /** By kind, and then by namespace and uid or name. A static pod chooses its uid. */
+  readonly #seen = new Map<string, Map<string, Seen>>();
   /** The time of the first round. */
   #startMs: number | undefined;
+
+  #seenOf(kind: string): Map<string, Seen> {
+    return this.#seen.getOrInsertComputed(kind, () => new Map());
+  }
+
+  #forget(kind: string, key: string): void {
+    const { tracked, source } = this.#seenOf(kind).get(key) as Seen;
+    this.#seenOf(kind).delete(key);
+    if (kind === 'Pod') tracked.workload.notePod(source, null);
+    else tracked.workload.noteOwner(source.owner?.name ?? '', null);
+  }
 
   /** The pods of an operator's object belong together, but the static pods of a node do not. */
   #trackedOf(namespace: string | undefined, source: PodIdentity): Tracked {
@@ -77,19 +78,19 @@ export class Problems {
   notePod({ type, object }: Change<V1Pod>, list?: number): void {
     const pod = identityOf(object);
     const key = `${object.metadata?.namespace}/${pod.uid}`;
-    const before = this.#pods.get(key);
+    const before = this.#seenOf('Pod').get(key);
     const tracked = this.#trackedOf(object.metadata?.namespace, pod);
     // A pod can be orphaned or adopted.
-    if (before && before.tracked !== tracked) before.tracked.workload.notePod(before.pod, null);
+    if (before && before.tracked !== tracked) this.#forget('Pod', key);
     const crashIds: string[] = [];
     for (const crash of crashesOf(object)) {
       const id = `${crash.container} ${crash.timeMs}`;
-      if (!before?.crashIds.includes(id)) tracked.workload.noteCrash(pod, crash);
+      if (!before?.crashIds?.includes(id)) tracked.workload.noteCrash(pod, crash);
       crashIds.push(id);
     }
-    tracked.workload.notePod(pod, type === 'DELETED' ? null : podFactsOf(object));
-    if (type === 'DELETED') this.#pods.delete(key);
-    else this.#pods.set(key, { tracked, list, pod, crashIds });
+    tracked.workload.notePod(pod, podFactsOf(object));
+    this.#seenOf('Pod').set(key, { tracked, source: pod, list, crashIds });
+    if (type === 'DELETED') this.#forget('Pod', key);
   }
 
   noteOwner(kind: string, { type, object }: Change<Owner>, list?: number): void {
@@ -97,14 +98,11 @@ export class Problems {
     const collect = object.spec?.template?.metadata?.annotations?.[OPT_OUT_ANNOTATION];
     const source = sourceOf({ kind, name }, collect === 'false' ? collect : undefined);
     const tracked = this.#trackedOf(namespace, source);
-    const seen = this.#owners.getOrInsertComputed(kind, () => new Map());
     tracked.reporter.source = source;
     // The last state of a deleted Job may be the only one that shows its failure.
     tracked.workload.noteOwner(name, ownerFactsOf(kind, object));
-    seen.set(`${namespace}/${name}`, { tracked, list, name });
-    if (type !== 'DELETED') return;
-    seen.delete(`${namespace}/${name}`);
-    tracked.workload.noteOwner(name, null);
+    this.#seenOf(kind).set(`${namespace}/${name}`, { tracked, source, list });
+    if (type === 'DELETED') this.#forget(kind, `${namespace}/${name}`);
   }
 
   noteEvent(event: CoreV1Event, nowMs: number): void {
@@ -112,11 +110,11 @@ export class Problems {
     // An Event may name an object of any namespace.
     if (about.namespace && about.namespace !== metadata.namespace) return;
     const namespace = about.namespace || undefined;
-    const seen = about.kind === 'Pod' ? this.#pods.get(`${namespace}/${about.uid}`) : undefined;
+    const seen = about.kind === 'Pod' ? this.#seenOf('Pod').get(`${namespace}/${about.uid}`) : undefined;
     if (about.kind === 'Pod' && seen === undefined) return;
     const lastMs = Math.min(lastMsOf(event) ?? nowMs, nowMs);
     if (seen && reason === 'Killing' && PROBE_KILL.test(message))
-      seen.tracked.workload.noteKill(seen.pod, message, lastMs);
+      seen.tracked.workload.noteKill(seen.source, message, lastMs);
     const isWarning = type === 'Warning' && reason !== HARMLESS_REASON;
     if (!isWarning && reason !== 'JobAlreadyActive') return;
     const source = sourceOf({ kind: about.kind ?? '', name: about.name ?? '' });
@@ -132,7 +130,7 @@ export class Problems {
     const history = isUnseen ? { firstMs, count: countOf(event) } : { firstMs: lastMs, count: 1 };
     workload.noteWarning(`${about.name} ${reason}`, {
       message: `${reason}: ${message}`,
-      pod: seen?.pod,
+      pod: seen?.source,
       lastMs,
       ...history,
     });
@@ -140,18 +138,7 @@ export class Problems {
 
   /** The objects that a whole list lacks were deleted while nothing watched them. */
   endList(kind: string, list: number): void {
-    if (kind === 'Pod')
-      for (const [key, seen] of this.#pods) {
-        if (seen.list === list) continue;
-        this.#pods.delete(key);
-        seen.tracked.workload.notePod(seen.pod, null);
-      }
-    const owners = this.#owners.get(kind);
-    for (const [key, seen] of owners ?? []) {
-      if (seen.list === list) continue;
-      owners?.delete(key);
-      seen.tracked.workload.noteOwner(seen.name, null);
-    }
+    for (const [key, seen] of this.#seenOf(kind)) if (seen.list !== list) this.#forget(kind, key);
   }
 
   /** One round. While a watch is interrupted, what is known may be stale, so the open problems are only repeated. */

@@ -12,8 +12,6 @@ const SHORT_MS = PATIENCE_MS + 2 * MOMENT_MS;
 
 export interface Member extends PodFacts {
   readonly pod: PodIdentity;
-  /** It has been ready, and has then become unready. */
-  readonly hasRelapsed: boolean;
   /** The latest Warning Event about it. */
   warning: string | undefined;
 }

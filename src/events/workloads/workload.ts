@@ -15,12 +15,14 @@ import {
   type Warning,
 } from './verdict.ts';
 
+type Pods = Pick<Situation, 'wanted' | 'ready' | 'lacking' | 'refusal'>;
+
 /** The kubelet's repeats say less than the warning that names the cause. */
 const MERE_REPEAT = /^BackOff|^Failed: Error: \w+$/;
 
 /** A pod that crashes is ready for moments, which must not count as a recovery. */
-const isSteady = ({ sinceMs, restarts, hasRelapsed }: Member, nowMs: number): boolean =>
-  nowMs - sinceMs >= (restarts > 0 || hasRelapsed ? PATIENCE_MS : MOMENT_MS);
+const isSteady = ({ sinceMs, hasRestarted, hasRelapsed }: Member, nowMs: number): boolean =>
+  nowMs - sinceMs >= (hasRestarted || hasRelapsed ? PATIENCE_MS : MOMENT_MS);
 
 /** Adds a round to a lack. The objects' own times show that it has lasted without a break since `unbrokenMs`. */
 const prolonged = (lack: Lack | undefined, passedMs: number, unbrokenMs: number, nowMs: number): Lack => ({
@@ -62,7 +64,8 @@ export class Workload {
       return;
     }
     const before = this.#members.get(pod.uid);
-    const hasRelapsed = before?.hasRelapsed || (before?.state === 'ready' && facts.state !== 'ready');
+    const relapses = before?.state === 'ready' && facts.state !== 'ready';
+    const hasRelapsed = relapses || facts.hasRelapsed || before?.hasRelapsed === true;
     // A rollout that advances is not short of pods, however long it takes.
     const advances = before?.state === 'lacking' && facts.state === 'ready' && !hasRelapsed;
     if (advances && this.#short) this.#short = { ...this.#short, totalMs: 0 };
@@ -154,7 +157,7 @@ export class Workload {
   }
 
   /** It wants the larger of its owner's number and its live pods, so the pods of other controllers are judged too. */
-  #podsAt(nowMs: number): Pick<Situation, 'wanted' | 'ready' | 'lacking' | 'refusal'> {
+  #podsAt(nowMs: number): Pods {
     const all = [...this.#members.values()];
     const owners = [...this.#owners.values()];
     const live = all.filter(({ state }) => state !== 'idle' && (state !== 'leaving' || !this.#hasHadOwner));
@@ -169,11 +172,7 @@ export class Workload {
   }
 
   /** The time without pods adds up until pods are steady again. */
-  #advanceLacks(
-    { wanted, ready, lacking, refusal }: Pick<Situation, 'wanted' | 'ready' | 'lacking' | 'refusal'>,
-    passedMs: number,
-    nowMs: number,
-  ): void {
+  #advanceLacks({ wanted, ready, lacking, refusal }: Pods, passedMs: number, nowMs: number): void {
     const steady = ready.filter((member) => isSteady(member, nowMs)).length;
     if (wanted > 0 && ready.length === 0) {
       const unbrokenMs = Math.max(this.#servedMs, lacking.at(-1)?.sinceMs ?? nowMs);

@@ -61,6 +61,7 @@ export function pod(name: string, state: string, since: number, options = {}) {
           phase: phases[state] ?? 'Running',
           ...(state === 'evicted' && { reason: 'Evicted', message: 'The node was low on memory' }),
           conditions: [ready],
+          startTime: timeAt(options.started ?? since),
           containerStatuses: [containerOf(state, since, options)],
         },
   };

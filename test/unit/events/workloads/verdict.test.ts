@@ -93,6 +93,14 @@ const STORIES = {
       ],
       ['1 pending none', '111 down critical'],
     ],
+    'has relapsed before the watcher starts, and is then ready for a minute': [
+      [
+        [0, has('a', 'unready', -200, { started: -9000 })],
+        [40, has('a', 'ready', 40)],
+        [100, has('a', 'unready', 100)],
+      ],
+      ['1 pending none', '161 down critical'],
+    ],
     'was down for a moment, as a watch that catches up shows it': [
       [
         [0, has('a', 'unready', -900)],
