@@ -100,12 +100,13 @@ export class Workload {
     this.noteCrash(pod, { problem: 'was killed for its probe', message: warning, timeMs, isKill: true });
   }
 
-  /** The warnings about a pod that is not ready only explain its state. */
+  /** The warnings about an unready pod only explain its state. So does a failed probe, which makes a pod unready or kills it if it matters. */
   noteWarning(key: string, warning: Warning): void {
     this.#isQuiet = false;
     const member = warning.pod && this.#members.get(warning.pod.uid);
     if (member && !MERE_REPEAT.test(warning.message)) member.warning = warning.message;
-    if (member && (member.state !== 'ready' || warning.lastMs <= member.sinceMs)) return;
+    const isOfUnready = member && (member.state !== 'ready' || warning.lastMs <= member.sinceMs);
+    if (isOfUnready || warning.message.startsWith('Unhealthy:')) return;
     const known = this.#warnings.get(key);
     if (known) this.#warnings.set(key, { ...warning, firstMs: known.firstMs, count: known.count + 1 });
     else if (warning.firstMs > (member?.sinceMs ?? 0)) this.#warnings.set(key, warning);

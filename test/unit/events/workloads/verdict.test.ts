@@ -262,6 +262,10 @@ const STORIES = {
       ['401 warns warning', '1301 over'],
     ],
     'comes in one burst': [[[0, serving()], ...at([100, 110, 120, 130], () => told('FailedMount'))], []],
+    'is a probe that fails now and then': [
+      [[0, serving()], ...at([100, 250, 400], () => told('Unhealthy'))],
+      [],
+    ],
     'began before the watcher started': [
       [
         [0, serving()],
@@ -272,14 +276,14 @@ const STORIES = {
     'last came before the pod was ready': [
       [
         [0, has('a', 'ready', -100)],
-        [100, told('Unhealthy', { first: -900, count: 5 })],
+        [100, told('FailedMount', { first: -900, count: 5 })],
       ],
       [],
     ],
     'is of a slow start': [
       [
         [0, serving('b'), has('a', 'unready', 0)],
-        ...at([10, 160, 320], () => told('Unhealthy')),
+        ...at([10, 160, 320], () => told('FailedMount')),
         [330, has('a', 'ready', 330)],
       ],
       ['31 pending none', '331 over'],
