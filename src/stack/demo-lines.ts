@@ -10,8 +10,9 @@ interface Attribute {
 interface LogRecord {
   readonly timeUnixNano: string;
   readonly body: Attribute['value'];
+  readonly attributes?: readonly Attribute[];
 }
-interface ResourceLogs {
+export interface ResourceLogs {
   readonly resource: { readonly attributes: readonly Attribute[] };
   readonly scopeLogs: readonly { readonly logRecords: readonly LogRecord[] }[];
 }

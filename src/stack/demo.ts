@@ -3,10 +3,13 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { LogClient } from '../client/index.ts';
 import { messageOf } from '../errors.ts';
 import { DemoLines, demoRequests } from './demo-lines.ts';
+import { DemoWatcher } from './demo-watcher.ts';
 import { POD_LOGS_TOPIC, postPodLogs } from './pod-logs.ts';
 
 /** Several hours of the demo's lines. */
 const RETENTION_BYTES = 128 * 2 ** 20;
+/** The recording ends so long before the demo starts, because a crash loop is critical only after five minutes without a ready pod. */
+const HEAD_START_MS = 6 * 60_000;
 const ROUND_MS = 1000;
 /** A frozen logger never answers, so the next one is tried. */
 const ATTEMPT_MS = 20_000;
@@ -15,6 +18,25 @@ const BACKLOG_MS_MAX = 10 * 60_000;
 const REQUEST_SPAN_MS = 60_000;
 /** A failover takes less time, and needs no note. */
 const PATIENCE_MS = 60_000;
+
+/** Returns a function that yields the bodies for `POST /v1/logs` that it has not yielded yet, the recording first. */
+export async function demoLogsOf(startMs: number): Promise<(untilMs: number) => Generator<string>> {
+  let sentMs = startMs - HEAD_START_MS;
+  const recorded = await demoRequests(sentMs);
+  const lines = new DemoLines(recorded, sentMs);
+  const watcher = new DemoWatcher();
+  recorded.push(watcher.requestOf(recorded, sentMs));
+  return function* (untilMs) {
+    yield* recorded.splice(0);
+    while (sentMs < untilMs) {
+      const sinceMs = Math.max(sentMs, untilMs - BACKLOG_MS_MAX);
+      sentMs = Math.min(untilMs, sinceMs + REQUEST_SPAN_MS);
+      const request = lines.requestOf(sinceMs, sentMs);
+      yield request;
+      yield watcher.requestOf([request], sentMs);
+    }
+  };
+}
 
 /** Runs until `signal` aborts, and then rejects. */
 export async function runDemo(
@@ -39,24 +61,17 @@ export async function runDemo(
   const store = (body: string) =>
     persistently((api, inTime) => postPodLogs(api, body, POD_LOGS_TOPIC, inTime));
 
-  async function storeRecording(endMs: number): Promise<DemoLines> {
-    const requests = await demoRequests(endMs);
-    for (const body of requests) await store(body);
-    return new DemoLines(requests, endMs);
-  }
-
   await persistently(async (target, inTime) => {
     await using client = new LogClient({ target });
     const settings = { 'retention.bytes': String(RETENTION_BYTES) };
     await client.createTopic(POD_LOGS_TOPIC, { settings, signal: inTime });
   });
-  let sentMs = Date.now();
-  const lines = await storeRecording(sentMs);
+  const startMs = Date.now();
+  const requestsUntil = await demoLogsOf(startMs);
+  for (const body of requestsUntil(startMs)) await store(body);
   note(`the demo logs are stored: ${apis[0]}/?topic=${POD_LOGS_TOPIC}#logs`);
   for (;;) {
     await sleep(ROUND_MS, undefined, { signal });
-    const sinceMs = Math.max(sentMs, Date.now() - BACKLOG_MS_MAX);
-    sentMs = Math.max(sinceMs, Math.min(Date.now(), sinceMs + REQUEST_SPAN_MS));
-    await store(lines.requestOf(sinceMs, sentMs));
+    for (const body of requestsUntil(Date.now())) await store(body);
   }
 }

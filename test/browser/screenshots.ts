@@ -8,11 +8,12 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import type { Browser } from 'playwright-core';
+import { demoLogsOf } from '../../src/stack/demo.ts';
+import { sendPodLogs } from '../../src/stack/pod-logs.ts';
 import { testConsul } from '../support/consul.ts';
 import { eventually } from '../support/eventually.ts';
 import type { LoggerProcess } from '../support/logger-process.ts';
 import { Loggers } from '../support/loggers.ts';
-import { sendDepotLogs, sendPodLogs } from '../support/pod-logs.ts';
 import { SteadyProducer } from '../support/steady-producer.ts';
 import { openPage, startBrowser } from './browser.ts';
 import { accessLines, javaLines, pinoLines } from './samples.ts';
@@ -90,16 +91,16 @@ async function takeOwn(browser: Browser): Promise<void> {
   await send(api, 'shop', pinoLines());
   await send(api, 'orders', javaLines());
   await send(api, 'nginx', accessLines());
-  await sendPodLogs(api);
-  await sendDepotLogs(api);
-  await take(browser, 'status-page', `${api}/?topic=pods&since=5m&q=namespace:="depot"`);
+  const startMs = Date.now();
+  await sendPodLogs(api, [...(await demoLogsOf(startMs))(startMs)]);
+  await take(browser, 'status-page', `${api}/?topic=pods&since=15m&q=namespace:="depot"`);
   if (given === undefined) return;
   await sleep(WARM_MS);
   await changeLeaders(loggers, leader);
   await take(browser, 'cluster', `${api}/#cluster`);
   const views = {
     pods: '?topic=pods&q=level:error',
-    patterns: '?topic=pods&since=5m&show=patterns',
+    patterns: '?topic=pods&since=15m&show=patterns',
     hint: '?topic=pods&q=staus:500',
     json: '?topic=shop',
     java: '?topic=orders',

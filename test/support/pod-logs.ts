@@ -10,6 +10,7 @@
 //   ops/rightsizer          Deployment   manager     app                         JSON on stderr; they name the shop's pods
 //
 // The recording also has the namespace depot, with the ten programs of test/fixtures/failures. `--demo` stores both, and tests choose.
+import { DemoWatcher } from '../../src/stack/demo-watcher.ts';
 import * as recording from '../../src/stack/pod-logs.ts';
 
 /** The collectors' heartbeats have no namespace, and belong to neither. */
@@ -25,7 +26,13 @@ async function requestsOf(endMs: number, part: 'shop' | 'depot'): Promise<string
 }
 
 export const podLogRequests = (endMs = Date.now()) => requestsOf(endMs, 'shop');
-export const depotRequests = (endMs = Date.now()) => requestsOf(endMs, 'depot');
+
+/** With the watcher's records. The crash loops are listed, but are too young to be critical. */
+async function depotRequests(endMs: number): Promise<string[]> {
+  const requests = await requestsOf(endMs, 'depot');
+  return [...requests, new DemoWatcher().requestOf(requests, endMs)];
+}
+
 export const sendPodLogs = async (api: string, endMs = Date.now(), topic?: string) =>
   recording.sendPodLogs(api, await podLogRequests(endMs), topic);
 export const sendDepotLogs = async (api: string, endMs = Date.now(), topic?: string) =>

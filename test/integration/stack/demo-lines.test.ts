@@ -1,6 +1,7 @@
 // The demo shows its incident for as long as it runs. Time is simulated.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { demoLogsOf } from '../../../src/stack/demo.ts';
 import { DemoLines, demoRequests } from '../../../src/stack/demo-lines.ts';
 import { sendPodLogs } from '../../../src/stack/pod-logs.ts';
 import { FAILURES } from '../../fixtures/failures/depot.ts';
@@ -9,8 +10,6 @@ import { TestLogger } from '../../support/test-logger.ts';
 
 const MINUTE_MS = 60_000;
 const START_MS = Date.UTC(2026, 0, 31, 12, 5, 41);
-const requests = await demoRequests(START_MS);
-const lines = new DemoLines(requests, START_MS);
 const msOf = (minutes: number) => START_MS + minutes * MINUTE_MS;
 
 test('the same workloads are in trouble after minutes, an hour and a day', async (t) => {
@@ -30,7 +29,8 @@ test('the same workloads are in trouble after minutes, an hour and a day', async
       .map(({ workload, urgency }) => `${workload} ${urgency}`)
       .sort();
   }
-  await sendPodLogs(url, requests);
+  const requestsUntil = await demoLogsOf(START_MS);
+  await sendPodLogs(url, [...requestsUntil(START_MS)]);
   const critical = ['catalog', 'ledger', 'migrate', 'notifier', 'pricing', 'thumbnails', 'uploader'];
   const warning = ['billing', 'cart', 'gateway', 'ingress-nginx', 'operator'];
   const expected = [
@@ -42,13 +42,14 @@ test('the same workloads are in trouble after minutes, an hour and a day', async
     // Of the day, only the last hour is stored, as after a laptop has slept.
     for (sent = Math.max(sent, minutes - 65); sent < minutes; sent++) {
       logger.nowMs = msOf(sent + 1);
-      await sendPodLogs(url, [lines.requestOf(msOf(sent), msOf(sent + 1))]);
+      await sendPodLogs(url, [...requestsUntil(msOf(sent + 1))]);
     }
     assert.deepEqual(await listed(minutes), expected.toSorted(), `after ${minutes} minutes`);
   }
 });
 
-test('each line is written once, in its second, however the time is divided', () => {
+test('each line is written once, in its second, however the time is divided', async () => {
+  const lines = new DemoLines(await demoRequests(START_MS), START_MS);
   const recordsOf = (sinceMs: number, untilMs: number) =>
     JSON.parse(lines.requestOf(sinceMs, untilMs)).resourceLogs;
   const parts = [];

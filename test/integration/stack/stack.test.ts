@@ -70,12 +70,21 @@ test('--demo stores the shop’s logs with present times, continues them, and le
   const { message } = await stack.event('note', ({ message }) => message.startsWith('the demo logs'));
   assert.equal(message, `the demo logs are stored: ${api}/?topic=pods#logs`);
   const found = async (path: string) => (await fetch(`${api}/api/v1/topics/pods/search${path}`)).json();
-  const [first] = (await (await fetch(`${api}/api/v1/topics/pods/search?limit=1`)).text()).split('\n');
+  const [first] = (await (await fetch(`${api}/api/v1/topics/pods/search?order=oldest&limit=1`)).text()).split(
+    '\n',
+  );
   const firstMs = Date.parse(JSON.parse(JSON.parse(first).value).time);
   const endMs = 1000 * (Math.floor(firstMs / 1000) + RECORDED_SECONDS);
-  await eventually('all recorded lines are found in the last 12 minutes', async () => {
-    return (await found(`/counts?since=12m&until=${endMs}`)).matches === RECORDED_LINES;
+  await eventually('all recorded lines are found in the last 18 minutes', async () => {
+    return (await found(`/counts?since=18m&until=${endMs}`)).matches === RECORDED_LINES;
   });
+  const { trouble, checked } = await found('/trouble?timeout=30s');
+  assert.deepEqual(
+    trouble.flatMap(({ workload, urgency }) => (urgency === 'critical' ? workload : [])).sort(),
+    ['catalog', 'ledger', 'migrate', 'notifier', 'pricing', 'thumbnails', 'uploader'],
+    checked,
+  );
+  assert.doesNotMatch(checked, /collect|watcher/);
   await stack.event('sent', ({ message }) => numberIn(message) >= 20);
   assertEveryNumberOnce(await recordsUpTo([api], 20));
   const { id } = stack.events.findLast(({ event }) => event === 'leader');
