@@ -7,7 +7,6 @@ import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import { before, describe, it, type TestContext, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { Readiness } from '../../src/events/readiness.ts';
 import { FORMAT_MAX } from '../../src/log/index.ts';
 import { INDEX_VERSION, readBlock, TIMES_VERSION } from '../../src/search/blocks/block.ts';
 import { runCli } from '../support/cli.ts';
@@ -35,7 +34,6 @@ import {
   NAMESPACES_FORMAT,
   ORDER_BATCH,
   OUTAGES,
-  outagePod,
   PODS_FORMAT,
   SPILL,
   settingsOf,
@@ -175,9 +173,9 @@ async function assertLinesStayErased({ api }: LoggerProcess, table: string): Pro
   assert.deepEqual(await valuesIn(table, topic), kept);
 }
 
-/** The states `down` and `up` decide the list of trouble, and today's watcher continues from the release's saved outages. */
+/** The states `down` and `up` decide the list of trouble, and searches leave them out. */
 async function assertOutages({ api }: LoggerProcess, directory: string): Promise<void> {
-  const { endMs, saved } = JSON.parse(await readFile(join(directory, 'outages.json'), 'utf8'));
+  const { endMs } = JSON.parse(await readFile(join(directory, 'outages.json'), 'utf8'));
   const topic = `pods.${OUTAGES.namespace}`;
   const until = new Date(endMs).toISOString();
   const { trouble } = await (
@@ -192,13 +190,6 @@ async function assertOutages({ api }: LoggerProcess, directory: string): Promise
   assert.deepEqual(
     states.map((line) => JSON.parse(line).pod_state),
     ['down', 'down', 'up'],
-  );
-  const readiness = new Readiness();
-  readiness.restore(saved);
-  readiness.notePod({ type: 'MODIFIED', object: outagePod(OUTAGES.down, endMs, true) }, endMs);
-  assert.deepEqual(
-    readiness.takeDue(endMs + 60_000).map(({ pod, status }) => `${pod.owner.name} ${status.state}`),
-    [`${OUTAGES.down} up`],
   );
 }
 

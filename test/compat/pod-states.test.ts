@@ -1,5 +1,5 @@
 // Stored data: 0.7.0 stored and indexed the states of pods like any other line. The archive has such a log, and what 0.7.0 answered
-// before the first state arrived. Today's answers must be the same, and only the list of trouble may use the states.
+// before the first state arrived. Today's answers must be the same, and only a search that asks for the states finds them.
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
@@ -42,11 +42,9 @@ test('the states of pods that 0.7.0 has stored change none of its answers', asyn
     assert.deepEqual(withFieldsOf(answer, now), answer, input);
   }
 
-  const listed = async (topic: string) => {
-    const answer = await fetch(`${logger.api}/api/v1/search/trouble?topic=${topic}&until=${until}`);
-    return (await answer.json()).trouble.map(({ workload, problem }) => `${workload} ${problem}`);
-  };
-  const failsProbe = 'cart fails its probe, 30 warnings';
-  assert.deepEqual(await listed('pods*'), [failsProbe, 'ledger cannot be scheduled']);
-  assert.deepEqual(await listed('pods.shop'), [failsProbe]);
+  const ask = async (path: string) =>
+    (await fetch(`${logger.api}/api/v1/search${path}&topic=pods*&since=${since}&until=${until}`)).text();
+  assert.match(await ask('?q=workload:ledger&podStates=true'), /pod_state\W+unscheduled/);
+  const { trouble, complete } = JSON.parse(await ask('/trouble?maxAge=0'));
+  assert.deepEqual([trouble, complete], [[], true]);
 });

@@ -3,7 +3,6 @@ import assert from 'node:assert/strict';
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { PodStates } from '../../src/events/states.ts';
 import { eventually } from '../support/eventually.ts';
 import { PodStory, storyRequestOf } from '../support/pod-story.ts';
 import { lastRelease } from '../support/releases.ts';
@@ -98,13 +97,13 @@ test('the data of 0.8.0', async (t) => {
   const { assertOpens, archive, bucketUrl, logger, directory, table, call, start, valuesAt, exportTable } =
     await installationOf(t, s3, '0.8.0');
   unpack(archive, directory);
-  const { endMs, served, searches, digests, troublePath, epochs, savedStates, stuckPod } = JSON.parse(
+  const { endMs, served, searches, digests, troublePath, epochs } = JSON.parse(
     await readFile(join(directory, 'contents.json'), 'utf8'),
   );
   await upload(s3, directory, bucketUrl, bucketUrl);
   await assertOpens(endMs + MINUTE_MS, served);
 
-  async function assertSearches(): Promise<void> {
+  async function assertSearches(rows: readonly string[]): Promise<void> {
     for (const { path, values } of searches) assert.deepEqual(await valuesAt(path), values, path);
     for (const [at, digest] of digests.entries()) {
       const query = `{namespace="images"} |= "${digest.slice(4 * at, 4 * at + 32)}"`;
@@ -119,7 +118,7 @@ test('the data of 0.8.0', async (t) => {
     const [{ trouble }] = await call(`GET ${troublePath}`);
     assert.deepEqual(
       trouble.map(({ workload, problem }) => `${workload} ${problem}`),
-      ['ledger cannot be scheduled'],
+      rows,
     );
   }
 
@@ -142,9 +141,8 @@ test('the data of 0.8.0', async (t) => {
     assert.deepEqual(await valuesIn(table, 'orders'), ['expired 0', 'expired 1', 'living', 'next']);
   }
 
-  await t.test(
-    "its anchors find ids, and its pods' states appear only in the list of trouble",
-    assertSearches,
+  await t.test("its anchors find ids, and its pods' states stay hidden, and give no row of trouble", () =>
+    assertSearches([]),
   );
   await t.test("its history keeps a leader's fault", assertHistory);
 
@@ -171,30 +169,10 @@ test('the data of 0.8.0', async (t) => {
     );
   });
 
-  await t.test(
-    "the watcher continues from its saved states, and the last release's from today's",
-    async () => {
-      let saved = savedStates;
-      for (const States of [PodStates, (await released.import('events/states.ts')).PodStates]) {
-        const states = new States();
-        states.restore(saved);
-        saved = states.saved;
-        states.notePod({ type: 'OLD', object: stuckPod }, endMs, false, 1);
-        states.endList(1, endMs);
-        const linesAfter = (minutes: number) =>
-          states
-            .takeDue(endMs + minutes * MINUTE_MS)
-            .map(({ namespace, pod, status }) => `${namespace}/${pod.name} ${status.state}`);
-        assert.deepEqual(linesAfter(1), ['shop/gone deleted', 'shop/crashed deleted']);
-        assert.deepEqual(linesAfter(30), ['shop/stuck unscheduled']);
-      }
-    },
-  );
-
   await t.test('the upgrade can be rolled back', async () => {
     await logger.terminate();
     await start(endMs + 10 * MINUTE_MS, released.logger);
-    await assertSearches();
+    await assertSearches(['ledger cannot be scheduled']);
     await assertHistory();
     await assertStaysErased(released.dlog);
   });

@@ -4,7 +4,7 @@ import { runCli } from '../support/cli.ts';
 import { eventually } from '../support/eventually.ts';
 import type { LoggerProcess } from '../support/logger-process.ts';
 import { Loggers, type Owner } from '../support/loggers.ts';
-import { PodStory, storyRequestOf } from '../support/pod-story.ts';
+import { linesOf, PodStory, storyRequestOf } from '../support/pod-story.ts';
 import { startProducer } from '../support/producer-process.ts';
 import type { Version } from './versions.ts';
 
@@ -120,7 +120,8 @@ const CRASH = {
   ],
 };
 
-const STATE = new PodStory('ledger', Date.now()).is(0, 'unscheduled').lines;
+/** As the watchers of both versions record it. */
+const STATE = linesOf([new PodStory('ledger', Date.now()).unscheduled(60).is(0, 'unscheduled')]);
 
 const DOWN = new PodStory('mailer', Date.now()).isDown(0).lines;
 
