@@ -1,6 +1,7 @@
-// The pod for Events stores the same records as the last release's, and each continues from the other's positions.
+// The pod for Events stores the same Events and failures as the last release's, and each continues from the other's positions.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { POD_STATE_LABEL } from '../../src/contract/pod-states.ts';
 import { sharedConsul } from '../support/consul.ts';
 import { eventsPod } from '../support/events-pod.ts';
 import { eventually } from '../support/eventually.ts';
@@ -34,7 +35,9 @@ async function setUp(t) {
   t.after(() => kube[Symbol.dispose]());
   async function read(topic: string): Promise<string[]> {
     const text = await (await fetch(`${api}/api/v1/topics/${topic}/log?offset=earliest`)).text();
-    return (text.match(/.*"value".*/g) ?? []).map((row) => `${topic} ${comparable(JSON.parse(row).value)}`);
+    // The versions record different states: see test/compat/watcher.test.ts.
+    const rows = (text.match(/.*"value".*/g) ?? []).filter((row) => !row.includes(POD_STATE_LABEL));
+    return rows.map((row) => `${topic} ${comparable(JSON.parse(row).value)}`);
   }
   /** Runs the pod of a release, or today's, until `count` records are stored in all, and returns those of each topic. */
   async function run(count: number, release?: Release): Promise<string[][]> {
@@ -115,10 +118,6 @@ function fill(kube: KubeObjects): number {
     0,
   );
   put('events', event('shop/Pod/private', 'Started'), 0);
-  const status = { conditions: [{ type: 'Ready', status: 'False', lastTransitionTime: FINISHED_AT }] };
-  const waiting = [containerStatus(0, { waiting: { reason: 'ErrImagePull', message: TEXTS[3] } })];
-  put('pods', pod('shop/stuck', waiting, { owner: OWNERS[1], metadata, status }));
-  put('pods', pod('shop/unplaced', [], { spec: { nodeName: undefined }, status }));
   return count;
 }
 

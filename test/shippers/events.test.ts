@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer } from 'node:net';
 import { test } from 'node:test';
+import { isDeepStrictEqual } from 'node:util';
 import { LogClient } from '../../src/client/index.ts';
 import { sharedConsul } from '../support/consul.ts';
 import { eventsPod } from '../support/events-pod.ts';
@@ -236,26 +237,21 @@ test('an Event about an unknown pod is stored after the watches were cut, althou
   assert.equal(lineOf((await stored(2))[1]).reason, 'Killing');
 });
 
-test('a stuck pod is in trouble until it recovers or is deleted, also while no watcher runs', async (t) => {
+test('a stuck pod is in trouble until it recovers or is deleted, and a new watcher repeats only what lasts', async (t) => {
   const { api, kube, events, stored } = await setUp(t, { mask: { presets: ['passwords'] } });
   await using client = new LogClient({ target: api });
-  const listed = async () => {
-    const { trouble } = await client.searchTrouble({ topics: ['pods'] });
-    return trouble.map(({ workload, problem, cause }) => `${workload} ${problem}: ${cause}`);
-  };
-  const readStates = async () => {
-    const records = await (await fetch(`${api}/api/v1/topics/pods/log?offset=earliest`)).text();
-    return (records.match(/.*pod_state\W.*/g) ?? [])
-      .map((text) => JSON.parse(text))
-      .map(
-        (one) =>
-          `${JSON.parse(one.value).resource.attributes['k8s.statefulset.name']} ${lineOf(one).pod_state}`,
-      );
-  };
-  const statesStored = (count: number) =>
+  const row = 'cannot start: CreateContainerConfigError: bad password=***';
+  const areListed = (names: string[]) =>
     eventually(
-      `${count} states are stored`,
-      () => readStates().then((states) => states.length >= count && states.sort()),
+      `${names} are listed`,
+      async () => {
+        const { trouble } = await client.searchTrouble({ topics: ['pods'] });
+        const rows = trouble.filter(({ ended }) => ended === undefined);
+        return isDeepStrictEqual(
+          rows.map(({ workload, problem, cause }) => `${workload} ${problem}: ${cause}`).sort(),
+          names.map((name) => `${name} ${row}`),
+        );
+      },
       WAIT_MS,
     );
   const waiting = { reason: 'CreateContainerConfigError', message: 'bad password=hunter22' };
@@ -266,40 +262,62 @@ test('a stuck pod is in trouble until it recovers or is deleted, also while no w
         conditions: [{ type: 'Ready', status: isReady ? 'True' : 'False', lastTransitionTime: FINISHED_AT }],
       },
     });
-  const names = ['gone', 'mended', 'stuck'];
+  const names = ['gone', 'gone-unseen', 'mended', 'mended-unseen', 'stuck'];
   for (const name of names) kube.put('pods', podOf(name));
   kube.put('pods', podOf('well', true));
   const lastTimestamp = new Date(Date.now() - 60_000).toISOString();
   kube.put('events', event('shop/Pod/well-0', 'FailedMount', { type: 'Warning', lastTimestamp }));
   events.start();
-  await statesStored(3);
   await stored(1);
-  const row = 'cannot start: Container app has not started: CreateContainerConfigError: bad password=***';
-  assert.deepEqual(
-    await listed(),
-    names.map((name) => `${name} ${row}`),
-  );
+  await areListed(names);
+
+  kube.put('pods', podOf('gone'), 'DELETED');
+  kube.put('pods', podOf('mended', true));
+  await areListed(['gone-unseen', 'mended-unseen', 'stuck']);
 
   await events.stop('SIGTERM');
+  const stoppedMs = Date.now();
   kube.compact(() => {
-    kube.put('pods', podOf('gone'), 'DELETED');
-    kube.put('pods', podOf('well', true), 'DELETED');
-    kube.put('pods', podOf('mended', true));
+    kube.put('pods', podOf('gone-unseen'), 'DELETED');
+    kube.put('pods', podOf('mended-unseen', true));
   });
   events.start();
-  assert.deepEqual(await statesStored(5), [
-    'gone deleted',
-    'gone waiting',
-    'mended ready',
-    'mended waiting',
-    'stuck waiting',
-  ]);
-  assert.deepEqual(await listed(), [`stuck ${row}`]);
+  // The records of the other two expire.
+  const renewed = await stored(1, 'pods', `pod_state:open&podStates=true&since=${stoppedMs}`);
+  assert.deepEqual(
+    renewed.map(({ source }) => source.workload),
+    ['stuck'],
+  );
   const found = await stored(1);
   assert.deepEqual(
     found.map((one) => lineOf(one).reason),
     ['FailedMount'],
     'a search finds no state',
+  );
+});
+
+test('a Job that fails and is deleted while no watcher runs is critical', async (t) => {
+  const { api, kube, events } = await setUp(t);
+  await using client = new LogClient({ target: api });
+  const jobOf = (status: object) => ({ metadata: { namespace: 'shop', name: 'payout' }, spec: {}, status });
+  kube.put('jobs', jobOf({ active: 1 }));
+  events.start();
+  await eventually('the position of Jobs is saved', () => kube.positions?.jobs, WAIT_MS);
+  await events.stop('SIGTERM');
+
+  const failure = { type: 'Failed', status: 'True', reason: 'DeadlineExceeded', message: 'It took too long' };
+  const failed = jobOf({ failed: 1, conditions: [{ ...failure, lastTransitionTime: new Date() }] });
+  kube.put('jobs', failed);
+  kube.put('jobs', failed, 'DELETED');
+  events.start();
+  const row = await eventually(
+    'the Job is listed',
+    async () => (await client.searchTrouble({ topics: ['pods'] })).trouble[0],
+    WAIT_MS,
+  );
+  assert.deepEqual(
+    [row.workload, row.urgency, row.problem, row.cause],
+    ['payout', 'critical', 'the Job failed', 'DeadlineExceeded: It took too long'],
   );
 });
 
