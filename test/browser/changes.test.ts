@@ -6,6 +6,7 @@ import { FAILURES } from '../fixtures/failures/depot.ts';
 import { podOf } from '../support/collected-lines.ts';
 import { collectedRequest } from '../support/ingest.ts';
 import { sendDepotLogs } from '../support/pod-logs.ts';
+import { linesOf, PodStory, storyRequestOf } from '../support/pod-story.ts';
 import { assertAccessible, has, overflowing, press, search } from './browser.ts';
 import { browserSuite } from './suite.ts';
 
@@ -13,8 +14,6 @@ const NOW_MS = Date.now();
 const event = (level: string, reason: string, text: string) =>
   JSON.stringify({ level, reason, msg: `${reason}: ${text}` });
 const ROLLOUT = event('info', 'ScalingReplicaSet', 'Scaled up replica set x-5f6d from 0 to 1');
-const EXITED = event('error', 'Error', 'Container app exited with code 1');
-const KILLED = event('error', 'OOMKilled', 'Container app ran out of memory');
 const MARKUP = '<img src=x onerror=alert(one)>';
 const always = Array.from({ length: 115 }, (_, at) => at + 1);
 
@@ -26,10 +25,6 @@ const LINES: Record<string, [string, number[], string][]> = {
     ['cart', always.slice(0, 19), `level=error msg="request failed" error="${MARKUP}"`],
     ['cart', [19], 'level=warn msg=retrying'],
     ['mailer', always.slice(60), 'level=info msg=delivered'],
-    ['resizer', [11, 6], 'level=info msg=starting'],
-    ['resizer', [10, 5], KILLED],
-    ['script', [3], 'sh: report: not found'],
-    ['script', [3], EXITED],
   ],
   healthy: [
     ['web', always, 'level=error msg="card declined"'],
@@ -38,6 +33,17 @@ const LINES: Record<string, [string, number[], string][]> = {
     ['web', [19, 18], event('warn', 'Unhealthy', 'Readiness probe failed')],
   ],
 };
+
+const broken = (name: string) => new PodStory(name, NOW_MS, { namespace: 'broken' });
+const CRASHES = [
+  broken('resizer').every(300, 600, 0, (ago, story) =>
+    story
+      .writes(ago + 60, 'level=info msg=starting')
+      .exits(ago, 137, 'OOMKilled')
+      .unready(ago - 5),
+  ),
+  broken('script').writes(180, 'sh: report: not found').exits(180, 1),
+];
 
 describe('what changed, on the page', () => {
   const suite = browserSuite();
@@ -60,7 +66,8 @@ describe('what changed, on the page', () => {
       ),
     );
     const headers = { 'content-type': 'application/json', 'dlog-topic': 'pods' };
-    assert.ok((await fetch(`${api}/v1/logs`, { method: 'POST', headers, body: collectedRequest(lines) })).ok);
+    for (const body of [collectedRequest(lines), storyRequestOf(linesOf(CRASHES))])
+      assert.ok((await fetch(`${api}/v1/logs`, { method: 'POST', headers, body })).ok);
   });
 
   function open(t: TestContext, address: string, options: BrowserContextOptions = {}): Promise<Page> {
@@ -90,7 +97,7 @@ describe('what changed, on the page', () => {
     await has(page, '#trouble .urgency', ['critical', 'warning', 'warning', 'no alert']);
     await has(page, '#trouble .error-level .name', ['broken/resizer']);
     await has(page, '#trouble a', [
-      'OOMKilled: Container app ran out of memory',
+      'Container app ran out of memory',
       `request failed: ${MARKUP}`,
       'Its last line: delivered',
       'sh: report: not found',

@@ -28,7 +28,7 @@ async function setUp(t) {
   return { ...alertmanager, install, firing };
 }
 
-const crashing = (name: string) => new PodStory(name, Date.now()).exits(70, 1).exits(30, 1);
+const crashing = (name: string) => new PodStory(name, Date.now()).crashLoops(400, 20);
 
 test("two installs neither share nor resolve each other's alerts", async (t) => {
   const { install, firing, notified } = await setUp(t);

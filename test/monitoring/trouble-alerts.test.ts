@@ -31,8 +31,7 @@ async function setUp(t, route = {}, more = {}) {
 }
 
 function crashing(name: string, cause = "KeyError: 'CHF'", options = {}): PodStory {
-  const story = new PodStory(name, Date.now(), options).starts(90);
-  return story.every(15, 80, 20, (ago) => story.writes(ago, cause).exits(ago - 1, 1));
+  return new PodStory(name, Date.now(), options).starts(410).crashLoops(400, 20, cause);
 }
 
 const namesOf = (alerts) => alerts.map(({ labels }) => labels.workload ?? labels.alertname).sort();
@@ -40,7 +39,7 @@ const namesOf = (alerts) => alerts.map(({ labels }) => labels.workload ?? labels
 test('a crash gives one notification and one resolution, whatever happens in between', async (t) => {
   const { url, store, args, notified, slack, active } = await setUp(t);
   const pricing = crashing('pricing');
-  await store([pricing, crashing('over').is(5, 'deleted')]);
+  await store([pricing, crashing('over').stops(5)]);
   args.push('--external-url', 'https://logs.test/');
   let sender = await startSender(t, args);
   await sender.rounds();
@@ -56,7 +55,7 @@ test('a crash gives one notification and one resolution, whatever happens in bet
   const { summary, cause, link } = alert.annotations;
   assert.match(
     summary,
-    /^shop\/pricing exited 4 times with code 1 since the rollout at [\d -]*\d\d:\d\d UTC$/,
+    /^shop\/pricing exited 6 times with code 1 since the rollout at [\d -]*\d\d:\d\d UTC$/,
   );
   assert.equal(cause, "KeyError: 'CHF'");
   const [{ attachments }] = await eventually('Slack gets it', () => slack.length > 0 && slack);
@@ -95,9 +94,7 @@ test('a crash gives one notification and one resolution, whatever happens in bet
 
   await t.test('the row changes its kind while the sender is restarted', async () => {
     await sender.stop();
-    await store(
-      pricing.stops(12).is(12, 'deleted').starts(11).is(5, 'waiting', 'Container app cannot start').isDown(4),
-    );
+    await store(pricing.wants(41, 1).stops(40).starts(39).waits(40));
     sender = await startSender(t, args);
     await sender.rounds(ROUNDS.ending + 1);
     await goesOn();
@@ -124,7 +121,7 @@ test('a crash gives one notification and one resolution, whatever happens in bet
 
   await t.test('the problem ends while no sender runs', async () => {
     await sender.stop();
-    await store(pricing.is(1, 'deleted').isUp(1));
+    await store(pricing.isDeleted(3));
     sender = await startSender(t, args);
     await sender.rounds(ROUNDS.ending);
     await eventually('Slack gets the resolution', () =>
@@ -148,7 +145,7 @@ test('log text stays text in Slack, and --omit-cause keeps it out of Alertmanage
   await sender.rounds();
   const [request] = await eventually('Slack gets it', () => slack.length > 0 && slack);
   const [{ title, fallback, text, mrkdwn_in, pretext, title_link }] = request.attachments;
-  assert.match(title, /^\[critical\] shop\/&lt;!here&gt; exited 4 times/);
+  assert.match(title, /^\[critical\] shop\/&lt;!here&gt; exited 6 times/);
   assert.deepEqual(
     [fallback, mrkdwn_in, pretext, title_link, request.link_names],
     [title, ['pretext'], undefined, undefined, undefined],
@@ -185,9 +182,7 @@ test('an outage of many workloads gives one Slack message for each severity, and
   const names = ['a', 'b', '<!here>'];
   const failing = (name: string) =>
     new PodStory(name, Date.now()).every(10, 600, 0, 'ERROR panic: db refused');
-  const cron = new PodStory('sync', Date.now(), { kind: 'CronJob' })
-    .exits(30, 1)
-    .event(29, 'warn', 'BackoffLimitExceeded: no', 'workload');
+  const cron = new PodStory('sync', Date.now(), { kind: 'CronJob' }).starts(40).exits(30, 1).fails(29);
   await store([...names.map((name) => crashing(name)), failing('web'), cron]);
   await (await startSender(t, args)).rounds();
   await eventually('Slack gets them', () => slack.length >= 2);
@@ -197,7 +192,7 @@ test('an outage of many workloads gives one Slack message for each severity, and
   assert.match(critical.title, /^\[critical\] shop\/.* \(3 alerts\)$/);
   assert.match(warning.title, /^\[warning\] shop\/.* \(2 alerts\)$/);
   assert.deepEqual([critical.color, warning.color], ['danger', 'warning']);
-  assert.equal(`${critical.title}\n${critical.text}`.match(/ exited 4 times .*\nKeyError/g).length, 3);
+  assert.equal(`${critical.title}\n${critical.text}`.match(/ exited 6 times .*\nKeyError/g).length, 3);
   assert.doesNotMatch(JSON.stringify(slack), /[<>]/);
   assert.deepEqual([...new Set((await active()).map(({ status }) => status.state))], ['active']);
 });
@@ -225,7 +220,7 @@ test('a matching line gives one notification through a restart, and removing the
 test('5,000 broken workloads give a bounded and stable set of alerts, which can still end', async (t) => {
   const { store, args, active, requests } = await setUp(t, { group_by: ['alertname'], group_interval: '1h' });
   const stories = Array.from({ length: 5000 }, (_, at) =>
-    new PodStory(`app-${at}`, Date.now(), { namespace: `team-${at % 7}` }).exits(100, 1).exits(60, 1),
+    new PodStory(`app-${at}`, Date.now(), { namespace: `team-${at % 7}` }).waits(400),
   );
   await store(stories);
   const start = () => startSender(t, [...args, '--limit', '2']);

@@ -8,7 +8,7 @@ import { parseArguments } from '../../src/cli/arguments.ts';
 import { senderOf } from '../../src/cli/commands/alerts.ts';
 import { workloadsQueryOf } from '../../src/cli/commands/trouble.ts';
 import { send, startApi } from './api.ts';
-import { linesOf, type PodStory, storyRequestOf } from './pod-story.ts';
+import { type PodStory, storyRequestOf } from './pod-story.ts';
 import { TestLogger } from './test-logger.ts';
 
 const LINES_PER_REQUEST = 1000;
@@ -20,16 +20,19 @@ export async function startStore(t, options = {}) {
     ...options,
   });
   await api.service.topics.create('pods', { settings: { 'otlp.format': 'line' } });
-  /** Stores the lines that were added to the stories since the last call. */
+  /** Stores the lines and the watcher's records that were added to the stories since the last call. */
   async function store(
     stories: PodStory | PodStory[],
     { cluster = 'east', headers = {}, edit = (body) => body } = {},
   ) {
-    const lines = linesOf([stories].flat()).map((line) => ({
-      ...line,
-      resource: { ...line.resource, ...(cluster && { 'k8s.cluster.name': cluster }) },
-    }));
-    for (const story of [stories].flat()) story.lines.length = 0;
+    const lines = [stories]
+      .flat()
+      .flatMap((story) => story.take())
+      .sort((one, other) => one.timeMs - other.timeMs)
+      .map((line) => ({
+        ...line,
+        resource: { ...line.resource, ...(cluster && { 'k8s.cluster.name': cluster }) },
+      }));
     api.logger.nowMs = Date.now();
     for (let at = 0; at < lines.length; at += LINES_PER_REQUEST) {
       const { status, text } = await send(`${api.url}/v1/logs`, {

@@ -27,8 +27,7 @@ const STEPS = 100;
 const FAILED_REQUEST = '10.0.0.1 - - [31/Jan/2026:12:00:00 +0000] "GET /cart HTTP/1.1" 502 157';
 
 const FAILURES: readonly ((story: PodStory) => PodStory)[] = [
-  (story) =>
-    story.every(300, SECONDS, 0, (ago) => story.writes(ago, 'starting', 'ERROR no table').exits(ago, 1)),
+  (story) => story.crashLoops(SECONDS, 0, 'starting', 'ERROR no table'),
   (story) => story.every(2, SECONDS, 0, FAILED_REQUEST),
   (story) => story.every(2, SECONDS / 4, 0, 'ERROR connection refused'),
   (story) => story.every(2, SECONDS, SECONDS / 4, 'INFO consumed'),

@@ -76,7 +76,7 @@ const TROUBLE: WorstCase = {
 function crashing(): PodStory {
   const story = new PodStory(randomWord(), Date.now());
   const message = `ERROR ${many(10, randomWord).join(' ')}`;
-  return story.every(300, 1500, 0, (ago) => story.writes(ago, message).exits(ago, 1));
+  return story.crashLoops(400, 0, message);
 }
 
 export const SEARCH_CASES: readonly WorstCase[] = [

@@ -15,7 +15,7 @@ import { PodStory } from '../../support/pod-story.ts';
 import { app, END_MS, HOUR, rowsOf } from '../../support/trouble.ts';
 
 const crashed = (name: string, options = {}) =>
-  new PodStory(name, Date.now(), options).exits(70, 1).writes(31, 'panic: no rates').exits(30, 1);
+  new PodStory(name, Date.now(), options).crashLoops(400, 20, 'panic: no rates');
 
 async function filesOf(t) {
   const directory = await mkdtemp(join(tmpdir(), 'distributed-logger-sender-'));
@@ -112,7 +112,7 @@ test('excluded namespaces and workloads get no alert, and the loggers none for n
 test('a row of only pod states has the label of its cluster', async (t) => {
   const { url, store } = await startStore(t);
   const story = (name: string) => new PodStory(name, Date.now());
-  await store([story('cart').is(5, 'unscheduled', undefined, 400), story('web').writes(9, 'hello')]);
+  await store([story('cart').unscheduled(400), story('web').writes(9, 'hello')]);
   const { flag, posts } = await startReceiver(t);
   await (await startSender(t, ['--url', url, flag])).rounds();
   assert.deepEqual(
@@ -315,9 +315,11 @@ test('remote clusters get their own alerts, and a late crash that is over gets n
   assert.deepEqual(firing(), ['east/db', 'prod/db', 'staging/db']);
 
   await t.test('their log text is sent only if that is allowed', async () => {
-    const waiting = () =>
-      new PodStory('web', Date.now()).is(5, 'waiting', 'The image secret-plan is missing', 400);
-    for (const name of ['local', 'prod', 'staging']) await storeIn(name, waiting());
+    const waiting = ['local', 'prod', 'staging'].map((name) => ({
+      name,
+      story: new PodStory('web', Date.now()).waits(400, 'ErrImagePull: The image secret-plan is missing'),
+    }));
+    for (const { name, story } of waiting) await storeIn(name, story);
     for (const [flags, expected] of [
       [[], 'east'],
       [['--remote-cause=prod'], 'east prod'],
@@ -334,14 +336,13 @@ test('remote clusters get their own alerts, and a late crash that is over gets n
         assert.deepEqual([byKind[kind].length, clusters.join(' ')], [3, expected], `${kind} ${flags}`);
       }
     }
-    for (const name of ['local', 'prod', 'staging'])
-      await storeIn(name, new PodStory('web', Date.now()).is(1, 'deleted'));
+    for (const { name, story } of waiting) await storeIn(name, story.stops(5));
   });
 
-  const late = new PodStory('rates', Date.now()).exits(520, 1).writes(481, 'panic: no rates').exits(480, 1);
+  const late = new PodStory('rates', Date.now()).crashLoops(820, 480, 'panic: no rates').watchedUntil(480);
   await storeIn('prod', late);
   await rounds();
-  await storeIn('prod', late.stops(400));
+  await storeIn('prod', late.stops(400).watchedUntil(0));
   await storeIn('prod', inProd.stops(5));
   await rounds(ROUNDS.ending + 1);
   assert.deepEqual(firing(), ['east/db', 'staging/db']);

@@ -72,7 +72,7 @@ test('each workload that reaches the threshold within five minutes gets one aler
 test('a query finds what it finds in the web UI, and an invalid one is reported by name', async (t) => {
   const { alertsOf } = await setUp(t, [
     story('db').writes(9, 'dial tcp db:5432: connect: refused', 'init() failed'),
-    story('web').exits(70, 1).exits(30, 1),
+    story('web').crashLoops(400, 20),
     story('vault', { namespace: 'bank' }).writes(9, 'init() failed'),
   ]);
   const searches = {
