@@ -120,6 +120,15 @@ const CRASH = {
   ],
 };
 
+/** Today's list has a crash only from the watcher's record, which names the run whose lines are the cause. */
+const CRASH_VERDICT = JSON.parse(
+  storyRequestOf(
+    linesOf([
+      new PodStory('cart', Date.now(), { kind: 'StatefulSet' }).writes(6, 'panic: no rates').exits(5, 1),
+    ]),
+  ),
+).resourceLogs;
+
 /** As the watchers of both versions record it. */
 const STATE = linesOf([new PodStory('ledger', Date.now()).unscheduled(60).is(0, 'unscheduled')]);
 
@@ -220,7 +229,11 @@ const CALLS: readonly Call[] = [
   ['PATCH /api/v1/topics/pods.shop', { settings: { 'managed.by': 'user' } }],
   ['GET /api/v1/erasure'],
   ['POST /api/v1/erasure?topic=*'],
-  ['POST /v1/logs', { resourceLogs: [CRASH] }, { 'dlog-topic': 'pods.{namespace}', 'dlog-sender': 'node-1' }],
+  [
+    'POST /v1/logs',
+    { resourceLogs: [CRASH, ...CRASH_VERDICT] },
+    { 'dlog-topic': 'pods.{namespace}', 'dlog-sender': 'node-1' },
+  ],
   ['GET /api/v1/search/trouble?topic=pods*&q=namespace:shop&limit=5&maxAge=1s'],
   ['GET /api/v1/search/trouble?maxAge=1h'],
   ['GET /api/v1/erasure/plan?topic=parted'],
