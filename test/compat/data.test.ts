@@ -182,8 +182,10 @@ async function assertOutages({ api }: LoggerProcess, directory: string): Promise
     await fetch(`${api}/api/v1/search/trouble?topic=${topic}&until=${until}`)
   ).json();
   assert.deepEqual(
-    trouble.map(({ workload, problem }) => `${workload} ${problem}`),
-    [`${OUTAGES.down} has no ready pod`],
+    trouble.flatMap(({ workload, problem, urgency, ended }) =>
+      ended ? [] : `${workload} ${problem}, ${urgency}`,
+    ),
+    [`${OUTAGES.down} has no ready pod, critical`],
   );
   assert.deepEqual(await valuesAt(api, `/search?topic=${topic}`), []);
   const states = await valuesAt(api, `/search?topic=${topic}&order=oldest&podStates=true`);
