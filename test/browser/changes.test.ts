@@ -97,7 +97,7 @@ describe('what changed, on the page', () => {
     await has(page, '#trouble .urgency', ['critical', 'warning', 'warning', 'no alert']);
     await has(page, '#trouble .error-level .name', ['broken/resizer']);
     await has(page, '#trouble a', [
-      'Container app ran out of memory',
+      'OOMKilled: Container app ran out of memory',
       `request failed: ${MARKUP}`,
       'Its last line: delivered',
       'sh: report: not found',

@@ -40,7 +40,12 @@ export const WATCHER_MUTANTS = mutantsOf({
     'short === undefined',
     verdict,
   ],
-  'watcher: a rollback leaves the crashes listed': [VERDICT, '!hasCrashedPod || nowMs', 'nowMs', verdict],
+  'watcher: a rollback leaves the crashes listed': [
+    VERDICT,
+    'if (!hasCrashedPod) return undefined;',
+    '',
+    verdict,
+  ],
   'watcher: each crash is an occasion': [CRASHES, 'isOutOfMemory || isApart', 'true', verdict],
   "watcher: a new watcher overwrites the former one's record": [
     REPORTER,

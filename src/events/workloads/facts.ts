@@ -127,10 +127,8 @@ export function crashesOf(pod: V1Pod): Crash[] {
     const problem = isOutOfMemory ? 'ran out of memory' : `exited with code ${exitCode}`;
     const times = { timeMs: msOf(finishedAt), earlierMs: run > 0 ? msOf(startedAt) : undefined };
     // After an ordinary exit, the message is the program's own text. A record would repeat that after an erasure.
-    const text = joined(
-      `Container ${container} ${problem}`,
-      isOutOfMemory || reason === 'Error' ? undefined : message,
-    );
+    const detail = isOutOfMemory || reason === 'Error' ? undefined : message;
+    const text = joined(isOutOfMemory ? reason : undefined, `Container ${container} ${problem}`, detail);
     return { problem, message: text, container, isOutOfMemory, ...times, ...(!isOutOfMemory && { run }) };
   });
 }

@@ -53,7 +53,7 @@ export interface Situation {
   readonly lacking: readonly Member[];
   /** Why its controller cannot create a pod. */
   readonly refusal: string | undefined;
-  /** Of all its pods, and of any one. */
+  /** Of all its pods, and of any one. No warning starts while `down` is set, so that an outage gets one alert instead of two. */
   readonly down: Lack | undefined;
   readonly short: Lack | undefined;
   readonly crashes: Crashes;
@@ -107,14 +107,13 @@ const hasFailed: Rule = ({ nowMs, open, worst, failure, crashes }) => {
 /** It has lacked a wanted pod for six minutes. In doubt, it stays quiet through rollouts and drains. */
 const isShort: Rule = (situation) => {
   const { short, down, open } = situation;
-  // An outage gets one alert instead of two.
   if (short === undefined || down !== undefined) return undefined;
   if (short.totalMs < SHORT_MS && open?.rule !== 'short') return undefined;
   return { ...whyLacking(situation, short), rule: 'short', urgency: 'warning', sinceMs: short.sinceMs };
 };
 
 /** It has crashed on three occasions in three days, and at least once for each replica. In doubt, it stays quiet. */
-const keepsCrashing: Rule = ({ nowMs, open, wanted, exists, ready, crashes, hasCrashedPod }) => {
+const keepsCrashing: Rule = ({ nowMs, open, wanted, exists, down, crashes, hasCrashedPod }) => {
   const { occasions, times, latest } = crashes;
   const [firstMs = 0] = occasions;
   const spanMs = (occasions.at(-1) ?? 0) - firstMs;
@@ -124,7 +123,7 @@ const keepsCrashing: Rule = ({ nowMs, open, wanted, exists, ready, crashes, hasC
   const holdsMs = hasCrashedPod ? Math.min(Math.max(spanMs, HOLDS_MS), DAY_MS) : HOLDS_MS;
   if (nowMs - (latest?.timeMs ?? 0) >= holdsMs) return undefined;
   const isOpen = open?.rule === 'crashes';
-  if (!isOpen && wanted > 0 && ready.length === 0) return undefined;
+  if (!isOpen && down !== undefined) return undefined;
   const sinceMs = isOpen ? open.sinceMs : firstMs;
   const blame = crashes.blameSince(sinceMs);
   return blame && { ...blame, rule: 'crashes', urgency: 'warning', sinceMs };
@@ -140,8 +139,8 @@ const blocksNextRun: Rule = ({ nowMs, ready, skippedMs }) => {
 };
 
 /** Kubernetes repeats a warning three times over five minutes, and no unready pod accounts for it. In doubt, it stays quiet. */
-const keepsWarning: Rule = ({ open, wanted, ready, warnings }) => {
-  if (open?.rule !== 'warns' && wanted > 0 && ready.length === 0) return undefined;
+const keepsWarning: Rule = ({ open, down, warnings }) => {
+  if (open?.rule !== 'warns' && down !== undefined) return undefined;
   const lasting = warnings.find(
     ({ count, firstMs, lastMs }) => count >= REPEATS && lastMs - firstMs >= PATIENCE_MS,
   );
@@ -153,11 +152,13 @@ const keepsWarning: Rule = ({ open, wanted, ready, warnings }) => {
 
 /** It has lacked a pod for 30 s, or has just crashed. In doubt, it is listed. */
 const mayHeal: Rule = (situation) => {
-  const { nowMs, short, down, crashes, hasCrashedPod } = situation;
+  const { nowMs, open, short, down, crashes, hasCrashedPod } = situation;
   const lack = [short, down].find((one) => one !== undefined && one.totalMs >= MOMENT_MS);
   if (lack !== undefined)
     return { ...whyLacking(situation, lack), rule: 'pending', urgency: 'none', sinceMs: lack.sinceMs };
-  if (!hasCrashedPod || nowMs - (crashes.latest?.timeMs ?? 0) >= PATIENCE_MS) return undefined;
+  if (!hasCrashedPod) return undefined;
+  if (nowMs - (crashes.latest?.timeMs ?? 0) >= PATIENCE_MS)
+    return down && open?.rule === 'pending' ? open : undefined;
   const sinceMs = crashes.times.find((ms) => nowMs - ms < PATIENCE_MS) ?? crashes.latest?.timeMs ?? nowMs;
   const blame = crashes.blameSince(sinceMs);
   return blame && { ...blame, rule: 'pending', urgency: 'none', sinceMs };

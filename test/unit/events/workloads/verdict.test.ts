@@ -38,6 +38,14 @@ const STORIES = {
       ['31 pending none', '321 over'],
     ],
     'is in a crash loop': [loop(), ['3 pending none', '310 down critical']],
+    'runs out of memory in a loop, and gets no warning first': [
+      [
+        [0, serving()],
+        ...crashes([10, 70, 130], 30, 'a', { reason: 'OOMKilled' }),
+        [190, has('a', 'unready', 190)],
+      ],
+      ['11 pending none', '400 down critical'],
+    ],
     'is rolled back from a crash loop': [
       [[0, wants(1)], ...until(700, loop()), [700, loses('a'), has('b', 'ready', 700)]],
       ['3 pending none', '310 down critical', '731 over'],
@@ -191,30 +199,30 @@ const STORIES = {
       [[0, serving()], ...crashes([100, 100 + HOUR, 100 + 2 * HOUR], 2)],
       [
         '101 pending none',
-        '401 over',
+        '403 over',
         '3701 pending none',
-        '4001 over',
+        '4003 over',
         '7301 pending none',
-        '7303 crashes warning',
+        '7603 crashes warning',
         '14501 over',
       ],
       5 * HOUR,
     ],
     'come every two days': [
       [[0, serving()], ...crashes([100, 100 + 48 * HOUR, 100 + 96 * HOUR], 2)],
-      [0, 48, 96].flatMap((hours) => [`${101 + hours * HOUR} pending none`, `${401 + hours * HOUR} over`]),
+      [0, 48, 96].flatMap((hours) => [`${101 + hours * HOUR} pending none`, `${403 + hours * HOUR} over`]),
       97 * HOUR,
     ],
     'hit all replicas on one occasion': [
       ['a', 'b', 'c'].flatMap((name) => [[0, serving(name)], ...crashes([100], 2, name)]),
-      ['101 pending none', '401 over'],
+      ['101 pending none', '403 over'],
     ],
     'are three replicas that run out of memory together': [
       ['a', 'b', 'c'].flatMap((name) => [
         [0, serving(name)],
         ...crashes([100], 2, name, { reason: 'OOMKilled' }),
       ]),
-      ['101 pending none', '103 crashes warning', '1001 over'],
+      ['101 pending none', '403 crashes warning', '1001 over'],
     ],
     'are fewer than the replicas': [
       [[0, ['a', 'b', 'c', 'd'].map((name) => serving(name))], ...crashes([100, 500, 900], 2)],
@@ -241,7 +249,7 @@ const STORIES = {
         ...crashes([130, 530], 2, 'a', { code: 137 }),
         [900, told('Killing', { type: 'Normal', message: 'Container app failed liveness probe' })],
       ],
-      ['101 pending none', '401 over', '501 pending none', '801 over', '901 crashes warning'],
+      ['101 pending none', '433 over', '501 pending none', '833 over', '901 crashes warning'],
     ],
   },
   'a hung Job': {
