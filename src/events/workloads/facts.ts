@@ -1,5 +1,6 @@
 // Reduces pods and their owners to what the rules need. No text of a spec is kept, since it may hold secrets.
-import type { V1ContainerStatus, V1DaemonSet, V1Deployment, V1Job, V1Pod } from '@kubernetes/client-node';
+import type { V1DaemonSet, V1Deployment, V1Job, V1Pod } from '@kubernetes/client-node';
+import { containersOf, isStopped } from '../pods.ts';
 
 /** What went wrong, in Kubernetes' words. If it has `run`, the last lines of that run of the container may say more. */
 export interface Reason {
@@ -21,8 +22,9 @@ export interface Crash extends Reason {
 }
 
 export interface PodFacts {
-  /** `idle` is neither ready nor expected to be. A `leaving` pod is marked for deletion, and its controller waits for that. */
-  readonly state: 'ready' | 'lacking' | 'leaving' | 'idle';
+  /** A `leaving` pod is marked for deletion, and its controller waits for that. An `idle` or `done` one is not expected to be ready. */
+  readonly state: 'ready' | 'lacking' | 'leaving' | 'idle' | 'done';
+  /** If it is in the future, the pod is stopping or held back on purpose, and nothing lacks in its place until then. */
   readonly sinceMs: number;
   readonly hasRestarted: boolean;
   /** It has become unready after it was ready. */
@@ -34,6 +36,8 @@ export interface OwnerFacts {
   readonly wanted: number;
   /** Why its controller cannot create a pod. */
   readonly refusal?: string | undefined;
+  /** A Job that has not ended. Between two attempts, it has no pod and lacks none, unless Kubernetes refuses one. */
+  readonly isActive?: boolean;
   /** How a Job has ended. */
   readonly outcome?: { readonly timeMs: number; readonly failure: string | undefined };
 }
@@ -47,14 +51,10 @@ const joined = (...parts: (string | undefined)[]): string => parts.filter(Boolea
 const REPLACING_KINDS: readonly unknown[] = [undefined, 'ReplicaSet', 'ReplicationController', 'Job'];
 /** Of a run that was lost with its node. */
 const LOST_REASONS: readonly unknown[] = ['Unknown', 'ContainerStatusUnknown'];
+const JOB_CONTROLLER = 'kubernetes.io/job-controller';
 const SIGTERM_CODE = 143;
 /** The kubelet reports the first status of a pod within this time. */
 const START_MS = 30_000;
-
-const containersOf = ({ status }: V1Pod): V1ContainerStatus[] => [
-  ...(status?.initContainerStatuses ?? []),
-  ...(status?.containerStatuses ?? []),
-];
 
 function reasonOf(pod: V1Pod): Reason {
   const messageOf = (type: string): string | undefined =>
@@ -92,31 +92,36 @@ export function podFactsOf(pod: V1Pod): PodFacts {
   const hasRelapsed = ready?.status === 'False' && sinceMs - startMs > START_MS;
   const facts = { sinceMs, hasRelapsed, hasRestarted: containersOf(pod).some((one) => one.restartCount > 0) };
   const completes = (spec?.restartPolicy ?? 'Always') !== 'Always';
-  const hasEnded = status?.phase === 'Succeeded' || status?.phase === 'Failed';
+  const kind = metadata.ownerReferences?.find(({ controller }) => controller)?.kind;
   if (metadata.deletionTimestamp) {
-    const kind = metadata.ownerReferences?.find(({ controller }) => controller)?.kind;
-    if (REPLACING_KINDS.includes(kind) || completes) return { ...facts, state: 'idle' };
-    const message = `The pod is marked for deletion, but node ${spec?.nodeName} or a finalizer keeps it`;
     // The timestamp is the end of the grace period. A pod that was ready until it was marked may take that long.
     const overdueMs = msOf(metadata.deletionTimestamp);
     const markedMs = overdueMs - 1000 * (metadata.deletionGracePeriodSeconds ?? 0);
-    const lacksMs = ready?.status === 'False' && sinceMs < markedMs ? sinceMs : overdueMs;
-    return { ...facts, sinceMs: lacksMs, state: 'leaving', reason: { problem: 'is not ready', message } };
+    const marked = {
+      ...facts,
+      sinceMs: ready?.status === 'False' && sinceMs < markedMs ? sinceMs : overdueMs,
+    };
+    if (REPLACING_KINDS.includes(kind) || completes) return { ...marked, state: 'idle' };
+    const message = `The pod is marked for deletion, but node ${spec?.nodeName} or a finalizer keeps it`;
+    return { ...marked, state: 'leaving', reason: { problem: 'is not ready', message } };
   }
-  if (hasEnded) return { ...facts, state: 'idle' };
-  // A pod that runs to completion serves nobody, so it works once it has started. A gate holds a pod back on purpose.
-  const works = ready?.status === 'True' || (completes && status?.phase === 'Running');
-  if (works || spec?.schedulingGates?.length) return { ...facts, state: 'ready' };
+  if (status?.phase === 'Succeeded' && completes) return { ...facts, state: 'done' };
+  if (status?.phase === 'Succeeded' || status?.phase === 'Failed') return { ...facts, state: 'idle' };
+  if (spec?.schedulingGates?.length) return { ...facts, state: 'idle', sinceMs: Number.POSITIVE_INFINITY };
+  // A pod that runs to completion serves nobody, so it works while it runs. A Job limits its own attempts.
+  const runs = kind === 'Job' || containersOf(pod).some(({ state }) => state?.running);
+  if (ready?.status === 'True' || (completes && runs && status?.phase === 'Running'))
+    return { ...facts, state: 'ready' };
   return { ...facts, state: 'lacking', reason: reasonOf(pod) };
 }
 
-/** The eviction or the failed runs that the pod's status shows. Programs answer the SIGTERM of a deletion with any code. */
+/** The eviction or the failed runs that the pod's status shows. */
 export function crashesOf(pod: V1Pod): Crash[] {
   const { reason, message = '', conditions } = pod.status ?? {};
   const endMs = msOf(conditions?.find(({ type }) => type === 'Ready')?.lastTransitionTime);
   if (reason === 'Evicted') return [{ problem: 'was evicted', message, timeMs: endMs }];
-  if (pod.metadata?.deletionTimestamp) return [];
-  return containersOf(pod).flatMap(({ name: container, restartCount, state, lastState }) => {
+  const unasked = containersOf(pod).filter(({ name }) => !isStopped(pod, name));
+  return unasked.flatMap(({ name: container, restartCount, state, lastState }) => {
     const { exitCode, reason, message, startedAt, finishedAt } =
       state?.terminated ?? lastState?.terminated ?? {};
     const isOutOfMemory = reason === 'OOMKilled';
@@ -138,11 +143,15 @@ export function ownerFactsOf(kind: string, { metadata, spec, status }: Owner): O
     status?.conditions?.find((one) => one.type === type && one.status === 'True');
   if (metadata?.deletionTimestamp) return { wanted: 0 };
   if (kind === 'DaemonSet') return { wanted: status?.desiredNumberScheduled ?? 0 };
-  if (kind !== 'Job') return { wanted: spec?.replicas ?? 1, refusal: condition('ReplicaFailure')?.message };
+  const refusal = condition('ReplicaFailure')?.message;
+  // A paused Deployment may never create its first pods.
+  if (kind !== 'Job') return { wanted: spec?.paused && !refusal ? 0 : (spec?.replicas ?? 1), refusal };
   const [failed, complete] = [condition('Failed'), condition('Complete')];
   const timeMs = msOf((failed ?? complete)?.lastTransitionTime);
   const failure = failed && joined(failed.reason, failed.message);
   if (failed || complete) return { wanted: 0, outcome: { timeMs, failure } };
-  // Between two attempts, a Job has no pod and lacks none.
-  return { wanted: spec?.suspend || spec?.parallelism === 0 || status?.failed || status?.succeeded ? 0 : 1 };
+  // The pods of a Job with its own manager may run in another cluster.
+  const isActive =
+    !spec?.suspend && spec?.parallelism !== 0 && (spec?.managedBy ?? JOB_CONTROLLER) === JOB_CONTROLLER;
+  return { wanted: isActive && !status?.failed && !status?.succeeded ? 1 : 0, isActive };
 }

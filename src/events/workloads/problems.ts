@@ -5,6 +5,7 @@ import type { Change } from '../../kubernetes/index.ts';
 import { identityOf, OPT_OUT_ANNOTATION, type PodIdentity, workloadOf } from '../../shipping/pod-source.ts';
 import { countOf, lastMsOf } from '../records.ts';
 import { crashesOf, type Owner, ownerFactsOf, podFactsOf } from './facts.ts';
+import { NO_PODS } from './problem.ts';
 import { type ProblemReport, Reporter } from './reporter.ts';
 import { Workload } from './workload.ts';
 
@@ -18,18 +19,14 @@ export const OWNER_RESOURCES = {
 
 /** The last record of the previous watcher holds for at least this long. */
 const NEW_MS = HOLDS_MS - PATIENCE_MS;
+const KILL = { problem: 'was killed for its probe', isKill: true } as const;
 const PROBE_KILL = / failed \w+ probe/;
 /** Some clusters give every pod this warning, for as long as it runs. */
 const HARMLESS_REASON = 'DNSConfigForming';
 
-interface Tracked {
-  readonly workload: Workload;
-  readonly reporter: Reporter;
-}
-
 /** A pod or an owner. */
 interface Seen {
-  readonly tracked: Tracked;
+  readonly tracked: Reporter;
   readonly source: PodIdentity;
   /** The latest list that had it. */
   readonly list: number | undefined;
@@ -37,15 +34,12 @@ interface Seen {
   readonly crashIds?: readonly string[];
 }
 
-/** Of a record that blames no pod. */
-const sourceOf = (owner?: PodIdentity['owner'], collect?: string): PodIdentity => ({ owner, collect });
-
 /** Such as `k8s.deployment.name=web`. It is empty for a pod without a workload, and for other kinds of objects. */
 const workloadNameOf = ({ owner, labels }: PodIdentity): string =>
   Object.entries(workloadOf(owner ?? {}, labels?.['pod-template-hash']))[0]?.join('=') ?? '';
 
 export class Problems {
-  readonly #all = new Map<string, Tracked>();
+  readonly #all = new Map<string, Reporter>();
   /** By kind, and then by namespace and uid or name. A static pod chooses its uid. */
   readonly #seen = new Map<string, Map<string, Seen>>();
   /** The time of the first round. */
@@ -63,16 +57,15 @@ export class Problems {
   }
 
   /** The pods of an operator's object belong together, but the static pods of a node do not. */
-  #trackedOf(namespace: string | undefined, source: PodIdentity): Tracked {
+  #trackedOf(namespace: string | undefined, source: PodIdentity): Reporter {
     const { owner, name } = source;
     const workloadName = workloadNameOf(source);
     const key = workloadName || (owner && owner.kind !== 'Node' ? `${owner.kind}/${owner.name}` : name);
     // Neither a debug shell nor a CronJob, which will run again, is worth a page.
     const mayPage = owner !== undefined && !workloadName.startsWith('k8s.cronjob');
-    return this.#all.getOrInsertComputed(`${namespace}/${key}`, () => ({
-      workload: new Workload(mayPage ? 'critical' : 'warning'),
-      reporter: new Reporter(namespace, source, workloadName === ''),
-    }));
+    const create = (): Reporter =>
+      new Reporter(new Workload(mayPage), namespace, source, workloadName === '');
+    return this.#all.getOrInsertComputed(`${namespace}/${key}`, create);
   }
 
   notePod({ type, object }: Change<V1Pod>, list?: number): void {
@@ -83,7 +76,7 @@ export class Problems {
     // A pod can be orphaned or adopted.
     if (before && before.tracked !== tracked) this.#forget('Pod', key);
     const crashIds: string[] = [];
-    for (const crash of crashesOf(object)) {
+    for (const crash of pod.collect === 'false' ? [] : crashesOf(object)) {
       const id = `${crash.container} ${crash.timeMs}`;
       if (!before?.crashIds?.includes(id)) tracked.workload.noteCrash(pod, crash);
       crashIds.push(id);
@@ -96,9 +89,9 @@ export class Problems {
   noteOwner(kind: string, { type, object }: Change<Owner>, list?: number): void {
     const { namespace, name = '' } = object.metadata ?? {};
     const collect = object.spec?.template?.metadata?.annotations?.[OPT_OUT_ANNOTATION];
-    const source = sourceOf({ kind, name }, collect === 'false' ? collect : undefined);
+    const source = { owner: { kind, name }, collect: collect === 'false' ? collect : undefined };
     const tracked = this.#trackedOf(namespace, source);
-    tracked.reporter.source = source;
+    tracked.source = source;
     // The last state of a deleted Job may be the only one that shows its failure.
     tracked.workload.noteOwner(name, ownerFactsOf(kind, object));
     this.#seenOf(kind).set(`${namespace}/${name}`, { tracked, source, list });
@@ -111,15 +104,14 @@ export class Problems {
     if (about.namespace && about.namespace !== metadata.namespace) return;
     const namespace = about.namespace || undefined;
     const seen = about.kind === 'Pod' ? this.#seenOf('Pod').get(`${namespace}/${about.uid}`) : undefined;
-    if (about.kind === 'Pod' && seen === undefined) return;
+    if (about.kind === 'Pod' && (seen === undefined || seen.source.collect === 'false')) return;
     const lastMs = Math.min(lastMsOf(event) ?? nowMs, nowMs);
     if (seen && reason === 'Killing' && PROBE_KILL.test(message))
-      seen.tracked.workload.noteKill(seen.source, message, lastMs);
+      seen.tracked.workload.noteCrash(seen.source, { ...KILL, message, timeMs: lastMs });
     const isWarning = type === 'Warning' && reason !== HARMLESS_REASON;
     if (!isWarning && reason !== 'JobAlreadyActive') return;
-    const source = sourceOf({ kind: about.kind ?? '', name: about.name ?? '' });
-    const { workload } =
-      seen?.tracked ?? this.#trackedOf(namespace, workloadNameOf(source) ? source : sourceOf());
+    const source = { owner: { kind: about.kind ?? '', name: about.name ?? '' } };
+    const { workload } = seen?.tracked ?? this.#trackedOf(namespace, workloadNameOf(source) ? source : {});
     if (!isWarning) {
       workload.noteSkip(lastMs);
       return;
@@ -142,11 +134,14 @@ export class Problems {
   }
 
   /** One round. While a watch is interrupted, what is known may be stale, so the open problems are only repeated. */
-  takeDue(nowMs: number, isCurrent = true): ProblemReport[] {
+  takeDue(nowMs: number, isCurrent = true, unwatched: ReadonlySet<unknown> = new Set()): ProblemReport[] {
     this.#startMs ??= nowMs;
     const due: ProblemReport[] = [];
-    for (const [key, { workload, reporter }] of this.#all) {
-      const verdict = isCurrent ? workload.advance(nowMs, reporter.open) : reporter.open;
+    for (const [key, reporter] of this.#all) {
+      const { workload } = reporter;
+      let verdict = isCurrent ? workload.advance(nowMs, reporter.open) : reporter.open;
+      // An owner that is not watched may have been scaled down.
+      if (verdict?.problem === NO_PODS && unwatched.has(reporter.source.owner?.kind)) verdict = reporter.open;
       due.push(...reporter.reportsOf(verdict, nowMs, this.#isNew(nowMs)));
       if (isCurrent && workload.isEmpty && !verdict && !reporter.open) this.#all.delete(key);
     }

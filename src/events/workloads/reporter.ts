@@ -2,6 +2,7 @@
 import { PATIENCE_MS, type RecordedState } from '../../contract/pod-states.ts';
 import type { PodIdentity } from '../../shipping/pod-source.ts';
 import type { Problem } from './problem.ts';
+import type { Workload } from './workload.ts';
 
 /** A new count or message waits this long after a record, because many replicas can crash in each round. */
 const DETAILS_MS = 10_000;
@@ -20,6 +21,7 @@ const isOutage = (problem: Problem | undefined): boolean =>
   problem?.rule === 'down' && problem.urgency === 'critical';
 
 export class Reporter {
+  readonly workload: Workload;
   readonly #namespace: string | undefined;
   /** Without a workload's name, each pod has its own row in the trouble list. */
   readonly #hasRowPerPod: boolean;
@@ -33,7 +35,8 @@ export class Reporter {
   /** A record has replaced those of earlier watchers. */
   #hasTakenOver = false;
 
-  constructor(namespace: string | undefined, source: PodIdentity, hasRowPerPod: boolean) {
+  constructor(workload: Workload, namespace: string | undefined, source: PodIdentity, hasRowPerPod: boolean) {
+    this.workload = workload;
     this.#namespace = namespace;
     this.source = source;
     this.#hasRowPerPod = hasRowPerPod;

@@ -4,8 +4,17 @@ import { HOLDS_MS, PATIENCE_MS } from '../../contract/pod-states.ts';
 import type { Urgency } from '../../contract/trouble.ts';
 import type { PodIdentity } from '../../shipping/pod-source.ts';
 import type { Crashes } from './crashes.ts';
-import type { PodFacts } from './facts.ts';
-import { type Blame, blameOf, DAY_MS, HOUR_MS, MOMENT_MS, type Problem, REPEATS } from './problem.ts';
+import type { OwnerFacts, PodFacts } from './facts.ts';
+import {
+  type Blame,
+  blameOf,
+  DAY_MS,
+  HOUR_MS,
+  MOMENT_MS,
+  NO_PODS,
+  type Problem,
+  REPEATS,
+} from './problem.ts';
 
 /** Kubernetes replaces the pods of a lost node after five minutes. */
 const SHORT_MS = PATIENCE_MS + 2 * MOMENT_MS;
@@ -31,14 +40,6 @@ export interface Warning {
   readonly count: number;
 }
 
-export interface JobFailure {
-  readonly message: string;
-  readonly timeMs: number;
-  /** A later Job of the same CronJob has succeeded. */
-  readonly isOvertaken: boolean;
-  readonly isDeleted: boolean;
-}
-
 /** One workload at one moment. */
 export interface Situation {
   readonly nowMs: number;
@@ -46,31 +47,36 @@ export interface Situation {
   readonly open: Problem | undefined;
   readonly worst: Urgency;
   readonly wanted: number;
-  /** It wants pods, or has an owner that may want some again. */
-  readonly exists: boolean;
   readonly ready: readonly Member[];
   /** The pods that should be ready but are not, the oldest first. */
   readonly lacking: readonly Member[];
   /** Why its controller cannot create a pod. */
   readonly refusal: string | undefined;
-  /** Of all its pods, and of any one. No warning starts while `down` is set, so that an outage gets one alert instead of two. */
+  /** Of all its pods, and of any one. */
   readonly down: Lack | undefined;
   readonly short: Lack | undefined;
   readonly crashes: Crashes;
   /** The pod of the latest crash still exists. */
   readonly hasCrashedPod: boolean;
-  readonly failure: JobFailure | undefined;
+  readonly owners: readonly OwnerFacts[];
+  /** The latest failure and success among its Jobs, which may be deleted. */
+  readonly failure: OwnerFacts['outcome'];
+  readonly succeededMs: number;
   /** When its CronJob last skipped a run. */
   readonly skippedMs: number;
   readonly warnings: readonly Warning[];
 }
 
+/** While a workload is mostly down, no warning starts, so that an outage gets one alert instead of two. */
+const isMostlyDown = (down: Lack | undefined, nowMs: number): boolean =>
+  down !== undefined && 2 * down.totalMs > nowMs - down.sinceMs;
+
 type Rule = (situation: Situation) => Problem | undefined;
 
-/** In doubt, it has no ready pod for the reason of its oldest lacking one. */
+/** In doubt, the oldest lacking pod gives the reason. A record about a pod that has opted out would be dropped. */
 function whyLacking(situation: Situation, { sinceMs }: Lack): Blame {
   const { nowMs, open, lacking, crashes, hasCrashedPod, refusal, ready, wanted, warnings } = situation;
-  const { pod, reason, warning } = lacking[0] ?? {};
+  const { pod, reason, warning } = lacking.find((one) => one.pod.collect !== 'false') ?? lacking[0] ?? {};
   const crash = hasCrashedPod ? crashes.blameSince(sinceMs) : undefined;
   const crashMs = crash?.timeMs ?? 0;
   const hasStarted = reason === undefined || (reason.run !== undefined && nowMs - crashMs < HOLDS_MS);
@@ -81,22 +87,23 @@ function whyLacking(situation: Situation, { sinceMs }: Lack): Blame {
   // The pods are ready, but have not been so for long enough.
   if (open && ready.length >= wanted && refusal === undefined) return open;
   const message = refusal ?? warnings.at(-1)?.message ?? 'Its controller has not created them';
-  return blameOf({ problem: 'cannot create pods', message });
+  return blameOf({ problem: NO_PODS, message });
 }
 
 /** It wants pods, and has had no ready one for five minutes. In doubt, it alerts, and ends late. */
 const isDown: Rule = (situation) => {
-  const { down, open, worst } = situation;
-  if (down === undefined || (down.totalMs < PATIENCE_MS && open?.rule !== 'down')) return undefined;
+  const { down, worst } = situation;
+  if (down === undefined || down.totalMs < PATIENCE_MS) return undefined;
   return { ...whyLacking(situation, down), rule: 'down', urgency: worst, sinceMs: down.sinceMs };
 };
 
 /** A Job has failed. In doubt, it alerts. */
-const hasFailed: Rule = ({ nowMs, open, worst, failure, crashes }) => {
+const hasFailed: Rule = ({ nowMs, open, worst, owners, failure, succeededMs, crashes }) => {
   if (failure === undefined) return undefined;
-  const { message, timeMs, isOvertaken, isDeleted } = failure;
-  if (nowMs - timeMs >= (isOvertaken || isDeleted ? HOLDS_MS : DAY_MS)) return undefined;
-  if (isOvertaken && open?.rule === 'failed') return open;
+  const { failure: message = '', timeMs } = failure;
+  const isPast = timeMs <= succeededMs || !owners.some(({ outcome }) => outcome?.timeMs === timeMs);
+  if (nowMs - timeMs >= (isPast ? HOLDS_MS : DAY_MS)) return undefined;
+  if (isPast && open?.rule === 'failed') return open;
   const sinceMs = Math.min(crashes.times[0] ?? timeMs, timeMs);
   const crash = crashes.blameSince(sinceMs);
   const isOfCrash = crash !== undefined && Math.abs(timeMs - (crash.timeMs ?? 0)) < PATIENCE_MS;
@@ -113,17 +120,17 @@ const isShort: Rule = (situation) => {
 };
 
 /** It has crashed on three occasions in three days, and at least once for each replica. In doubt, it stays quiet. */
-const keepsCrashing: Rule = ({ nowMs, open, wanted, exists, down, crashes, hasCrashedPod }) => {
+const keepsCrashing: Rule = ({ nowMs, open, wanted, down, crashes, hasCrashedPod }) => {
   const { occasions, times, latest } = crashes;
   const [firstMs = 0] = occasions;
   const spanMs = (occasions.at(-1) ?? 0) - firstMs;
   const repeats = occasions.length >= REPEATS && spanMs <= REPEATS * DAY_MS && times.length >= wanted;
-  if (!repeats || !exists) return undefined;
+  if (!repeats || (wanted === 0 && !hasCrashedPod)) return undefined;
   // The warning holds for two more cycles.
   const holdsMs = hasCrashedPod ? Math.min(Math.max(spanMs, HOLDS_MS), DAY_MS) : HOLDS_MS;
   if (nowMs - (latest?.timeMs ?? 0) >= holdsMs) return undefined;
   const isOpen = open?.rule === 'crashes';
-  if (!isOpen && down !== undefined) return undefined;
+  if (!isOpen && isMostlyDown(down, nowMs)) return undefined;
   const sinceMs = isOpen ? open.sinceMs : firstMs;
   const blame = crashes.blameSince(sinceMs);
   return blame && { ...blame, rule: 'crashes', urgency: 'warning', sinceMs };
@@ -139,8 +146,8 @@ const blocksNextRun: Rule = ({ nowMs, ready, skippedMs }) => {
 };
 
 /** Kubernetes repeats a warning three times over five minutes, and no unready pod accounts for it. In doubt, it stays quiet. */
-const keepsWarning: Rule = ({ open, down, warnings }) => {
-  if (open?.rule !== 'warns' && down !== undefined) return undefined;
+const keepsWarning: Rule = ({ nowMs, open, down, warnings }) => {
+  if (open?.rule !== 'warns' && isMostlyDown(down, nowMs)) return undefined;
   const lasting = warnings.find(
     ({ count, firstMs, lastMs }) => count >= REPEATS && lastMs - firstMs >= PATIENCE_MS,
   );

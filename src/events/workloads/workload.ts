@@ -1,24 +1,22 @@
 // The state machine of one workload: what it wants, what is ready, and for how long it has lacked pods. It does no I/O and reads no clock.
 // What a new watcher cannot read from the cluster, it does without.
 import { HOLDS_MS, PATIENCE_MS } from '../../contract/pod-states.ts';
-import type { Urgency } from '../../contract/trouble.ts';
 import type { PodIdentity } from '../../shipping/pod-source.ts';
 import { Crashes } from './crashes.ts';
 import type { Crash, OwnerFacts, PodFacts } from './facts.ts';
 import { MOMENT_MS, type Problem } from './problem.ts';
-import {
-  type JobFailure,
-  type Lack,
-  type Member,
-  type Situation,
-  verdictOf,
-  type Warning,
-} from './verdict.ts';
+import { type Lack, type Member, type Situation, verdictOf, type Warning } from './verdict.ts';
 
-type Pods = Pick<Situation, 'wanted' | 'ready' | 'lacking' | 'refusal'>;
+type Pods = Pick<Situation, 'owners' | 'wanted' | 'ready' | 'lacking' | 'refusal'>;
 
 /** The kubelet's repeats say less than the warning that names the cause. */
 const MERE_REPEAT = /^BackOff|^Failed: Error: \w+$/;
+
+/** A controller that cannot create a pod doubles its wait up to 1,000 s, and Kubernetes drops some of its Events. */
+const retryMsAfter = ({ firstMs, lastMs }: Warning): number =>
+  lastMs + Math.min(2 * (MOMENT_MS + lastMs - firstMs), 35 * 60_000);
+
+const isLive = ({ state }: Member): boolean => state === 'ready' || state === 'lacking';
 
 /** A pod that crashes is ready for moments, which must not count as a recovery. */
 const isSteady = ({ sinceMs, hasRestarted, hasRelapsed }: Member, nowMs: number): boolean =>
@@ -37,7 +35,7 @@ export class Workload {
   readonly #owners = new Map<string, OwnerFacts>();
   /** By object and reason. */
   readonly #warnings = new Map<string, Warning>();
-  readonly #worst: Urgency;
+  readonly #mayPage: boolean;
   #hasHadOwner = false;
   /** It is well, and time alone changes nothing. */
   #isQuiet = false;
@@ -48,12 +46,14 @@ export class Workload {
   #short: Lack | undefined;
   #crashes = new Crashes();
   /** The latest failure, success and skipped run among its Jobs. */
-  #failure: Pick<JobFailure, 'message' | 'timeMs'> | undefined;
+  #failure: OwnerFacts['outcome'];
   #succeededMs = 0;
   #skippedMs = 0;
+  /** The Events about refused pods since the last new pod. */
+  #refusals: Warning | undefined;
 
-  constructor(worst: Urgency) {
-    this.#worst = worst;
+  constructor(mayPage: boolean) {
+    this.#mayPage = mayPage;
   }
 
   /** Null if the pod is deleted. */
@@ -69,6 +69,9 @@ export class Workload {
     // A rollout that advances is not short of pods, however long it takes.
     const advances = before?.state === 'lacking' && facts.state === 'ready' && !hasRelapsed;
     if (advances && this.#short) this.#short = { ...this.#short, totalMs: 0 };
+    // A short run is never steady.
+    if (facts.state === 'done' && before && before.state !== 'done') this.#down = this.#short = undefined;
+    if (before === undefined) this.#refusals = undefined;
     this.#members.set(pod.uid, { ...facts, pod, hasRelapsed, warning: before?.warning });
   }
 
@@ -81,23 +84,18 @@ export class Workload {
     if (facts?.outcome === undefined) return;
     const { timeMs, failure } = facts.outcome;
     if (failure !== undefined) {
-      if (timeMs >= (this.#failure?.timeMs ?? 0)) this.#failure = { message: failure, timeMs };
+      if (timeMs >= (this.#failure?.timeMs ?? 0)) this.#failure = facts.outcome;
     } else if (timeMs > this.#succeededMs) {
       this.#succeededMs = timeMs;
       if (timeMs >= (this.#crashes.latest?.timeMs ?? 0)) this.#crashes = new Crashes();
     }
   }
 
-  /** Once for each crash. */
+  /** Once for each crash. The warning before a kill has the result of the probe. */
   noteCrash(pod: PodIdentity, crash: Crash): void {
     this.#isQuiet = false;
-    if (crash.timeMs > this.#succeededMs) this.#crashes.add(pod, crash);
-  }
-
-  /** The kubelet has killed a container for a failed probe. The warning before the kill has the probe's result. */
-  noteKill(pod: PodIdentity, message: string, timeMs: number): void {
-    const { warning = message } = this.#members.get(pod.uid) ?? {};
-    this.noteCrash(pod, { problem: 'was killed for its probe', message: warning, timeMs, isKill: true });
+    const message = (crash.isKill && this.#members.get(pod.uid)?.warning) || crash.message;
+    if (crash.timeMs > this.#succeededMs) this.#crashes.add(pod, { ...crash, message });
   }
 
   /** The warnings about an unready pod only explain its state. So does a failed probe, which makes a pod unready or kills it if it matters. */
@@ -105,6 +103,8 @@ export class Workload {
     this.#isQuiet = false;
     const member = warning.pod && this.#members.get(warning.pod.uid);
     if (member && !MERE_REPEAT.test(warning.message)) member.warning = warning.message;
+    if (warning.message.startsWith('FailedCreate:'))
+      this.#refusals = { ...warning, firstMs: (this.#refusals ?? warning).firstMs };
     const isOfUnready = member && (member.state !== 'ready' || warning.lastMs <= member.sinceMs);
     if (isOfUnready || warning.message.startsWith('Unhealthy:')) return;
     const known = this.#warnings.get(key);
@@ -121,7 +121,7 @@ export class Workload {
 
   /** Whether it can be forgotten, if it has no problem. */
   get isEmpty(): boolean {
-    return this.#members.size + this.#owners.size + this.#warnings.size === 0;
+    return this.#members.size + this.#owners.size + this.#warnings.size === 0 && !this.#short;
   }
 
   /** Takes the workload to the present, and returns its problem. `open` is the one that the log has. */
@@ -140,20 +140,20 @@ export class Workload {
       ...pods,
       nowMs,
       open,
-      worst: this.#worst,
-      exists: pods.wanted + this.#owners.size > 0,
+      worst: this.#mayPage ? 'critical' : 'warning',
       down: this.#down,
       short: this.#short,
       crashes: this.#crashes,
       hasCrashedPod: this.#members.has(this.#crashes.latest?.pod.uid),
-      failure: this.#jobFailure(),
+      failure: this.#failure,
+      succeededMs: this.#succeededMs,
       skippedMs: this.#skippedMs,
       warnings: [...this.#warnings.values()],
     });
     if (problem !== undefined || this.#down || this.#short) return problem;
     this.#crashes.prune();
-    const mayBlock = pods.ready.some(({ sinceMs }) => sinceMs < this.#skippedMs);
-    this.#isQuiet = this.#warnings.size === 0 && !mayBlock;
+    const waits = this.#members.values().some(({ sinceMs }) => sinceMs > nowMs || sinceMs < this.#skippedMs);
+    this.#isQuiet = this.#warnings.size === 0 && !waits;
     return undefined;
   }
 
@@ -161,14 +161,19 @@ export class Workload {
   #podsAt(nowMs: number): Pods {
     const all = [...this.#members.values()];
     const owners = [...this.#owners.values()];
-    const live = all.filter(({ state }) => state !== 'idle' && (state !== 'leaving' || !this.#hasHadOwner));
-    const stopping = all.filter(({ state, sinceMs }) => state === 'leaving' && sinceMs > nowMs);
-    const asked = owners.reduce((most, { wanted }) => Math.max(most, wanted), live.length);
+    const due = all.filter((member) => isLive(member) || member.sinceMs <= nowMs);
+    const live = due.filter((member) => isLive(member) || (member.state === 'leaving' && !this.#hasHadOwner));
+    const asked = owners.reduce((most, { wanted }) => Math.max(most, wanted), 0) - (all.length - due.length);
+    // Without an owner's number, only Events show that a controller wants another pod.
+    const needsEvents = !this.#hasHadOwner || owners.some(({ isActive }) => isActive);
+    const refusals =
+      needsEvents && this.#refusals && nowMs < retryMsAfter(this.#refusals) ? this.#refusals : undefined;
     return {
-      wanted: Math.max(0, asked - stopping.length),
+      owners,
+      wanted: Math.max(asked, live.length + (refusals ? 1 : 0)),
       ready: live.filter(({ state }) => state === 'ready'),
-      lacking: all.filter(({ reason }) => reason).sort((one, other) => one.sinceMs - other.sinceMs),
-      refusal: owners.find(({ refusal }) => refusal)?.refusal,
+      lacking: due.filter(({ reason }) => reason).sort((one, other) => one.sinceMs - other.sinceMs),
+      refusal: owners.find(({ refusal }) => refusal)?.refusal ?? refusals?.message,
     };
   }
 
@@ -196,12 +201,5 @@ export class Workload {
       if (isOfDeleted || nowMs - warning.lastMs >= HOLDS_MS) this.#warnings.delete(key);
       else if (explainsLack) this.#warnings.set(key, { ...warning, firstMs: warning.lastMs, count: 1 });
     }
-  }
-
-  #jobFailure(): JobFailure | undefined {
-    if (this.#failure === undefined) return undefined;
-    const { timeMs } = this.#failure;
-    const isDeleted = !this.#owners.values().some(({ outcome }) => outcome?.timeMs === timeMs);
-    return { ...this.#failure, isDeleted, isOvertaken: timeMs <= this.#succeededMs };
   }
 }

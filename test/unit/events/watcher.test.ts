@@ -490,7 +490,7 @@ test('the watcher is watching only while each of its watches works', async () =>
     await sleep(1);
   }
   for (const [interrupt, watch] of [
-    [() => watcher.interruptOwners('Job'), 'Job'],
+    [() => watcher.unwatched.add('Job'), 'Job'],
     [() => watcher.interruptPods(), 'pods'],
     [() => watcher.interruptEvents(), 'events'],
   ]) {

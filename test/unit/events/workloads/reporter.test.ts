@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { recordOf, topicFor } from '../../../../src/events/records.ts';
 import { Problems } from '../../../../src/events/workloads/problems.ts';
-import { at, conditions, has, loses, msAt, owner, reportsOf, told } from './stories.ts';
+import { at, conditions, has, listed, loses, msAt, owner, pod, reportsOf, told } from './stories.ts';
 
 const statesOf = (...given) => reportsOf(...given).map(({ second, state }) => `${second} ${state}`);
 const lineOf = (report) => JSON.parse(recordOf(report, '').text);
@@ -129,4 +129,35 @@ test('while a watch is interrupted, records are only repeated, and the failure o
   owner('Job', { type: 'DELETED', status: conditions('Failed', 2) })(all);
   assert.deepEqual(statesAt([2, 3, 301], false), ['provisional down']);
   assert.deepEqual(statesAt([302, 303], true), ['over down', 'open failed']);
+});
+
+test('a pod that has opted out is not blamed, and does not hide the outage of the others', () => {
+  const optedOut = { metadata: { annotations: { 'distributed-logger/collect': 'false' } } };
+  const story = [[0, has('a', 'crashed', -900, optedOut), has('b', 'noImage', -600), told('FailedMount')]];
+  assert.partialDeepStrictEqual(reportsOf(story, 2)[0], {
+    pod: { name: 'b' },
+    problem: { rule: 'down', problem: 'cannot start' },
+  });
+});
+
+test('missing pods are no problem while the watch of their owner is broken', () => {
+  const lastRuleWithout = (kind: string) => {
+    const all = new Problems();
+    owner('Deployment')(all);
+    const rounds = Array.from({ length: 20 }, (_, round) =>
+      all.takeDue(msAt(30 * round), true, new Set([kind])),
+    );
+    return rounds.flat().at(-1)?.problem.rule;
+  };
+  assert.deepEqual([lastRuleWithout('Deployment'), lastRuleWithout('Job')], [undefined, 'down']);
+});
+
+test("a sidecar's stop at the end of a Job is no crash", () => {
+  const problemsIn = (state: string) => {
+    const object = pod('a', state, 0, { kind: 'Job' });
+    object.spec.initContainers = [{ name: 'app', restartPolicy: 'Always' }];
+    object.status.containerStatuses = pod('a', 'crashed', 0, { code: 137 }).status.containerStatuses;
+    return reportsOf([[0, listed(object)]], 2).length;
+  };
+  assert.deepEqual([problemsIn('done'), problemsIn('ready')], [0, 1]);
 });

@@ -27,6 +27,9 @@ const [RUN, NEXT_RUN] = ['web-29500000', 'web-29500005'];
 const skipped = told('JobAlreadyActive', { type: 'Normal', about: { kind: 'CronJob', name: 'web' } });
 const REFUSED = owner('Deployment', { spec: { replicas: 2 }, status: conditions('ReplicaFailure') });
 
+const refused = told('FailedCreate', { about: { kind: 'ReplicaSet', name: 'web-5d7f5dd879' } });
+const refusedJob = told('FailedCreate', { about: { kind: 'Job', name: 'web' } });
+
 const STORIES = {
   'no ready pod': {
     'gets no node': [[[0, has('a', 'pending', 0)]], ['31 pending none', '301 down critical']],
@@ -41,10 +44,10 @@ const STORIES = {
     'runs out of memory in a loop, and gets no warning first': [
       [
         [0, serving()],
-        ...crashes([10, 70, 130], 30, 'a', { reason: 'OOMKilled' }),
+        ...crashes([10, 70, 130], 40, 'a', { reason: 'OOMKilled' }),
         [190, has('a', 'unready', 190)],
       ],
-      ['11 pending none', '400 down critical'],
+      ['11 pending none', '370 down critical'],
     ],
     'is rolled back from a crash loop': [
       [[0, wants(1)], ...until(700, loop()), [700, loses('a'), has('b', 'ready', 700)]],
@@ -131,6 +134,57 @@ const STORIES = {
       ['1 down warning'],
     ],
     'is a Job that runs without being ready': [[[0, owner('Job'), has('a', 'unready', 0, JOB)]], []],
+    'has a gated pod beside one that does not start': [
+      [[0, wants(2), has('a', 'gated', -900), has('b', 'noImage', -900)]],
+      ['1 down critical'],
+    ],
+    'wants only a gated pod': [[[0, wants(1), has('a', 'gated', -900)]], []],
+    'is a paused Deployment without pods': [[[0, owner('Deployment', { spec: { paused: true } })]], []],
+    'is recreated after a long drain': [
+      [
+        [0, wants(1), serving()],
+        [50, has('a', 'ready', -9000, { marked: 50, grace: 1800 })],
+        [900, loses('a'), has('b', 'ready', 900)],
+      ],
+      [],
+    ],
+    'has a new pod that does not start, beside one that drains': [
+      [[0, wants(1), has('a', 'ready', -9000, { marked: 0, grace: 1800 }), has('b', 'pending', 0)]],
+      ['31 pending none', '301 down critical'],
+    ],
+    'has a pod that a finalizer keeps': [
+      [[0, wants(1, 'StatefulSet'), has('a', 'ready', -9000, { ...SET, marked: 0 })]],
+      ['60 pending none', '330 down critical'],
+    ],
+    'has no watched owner, and its pods are refused until it is deleted': [
+      at([0, 20, 41, 82, 164, 328, 655, 1310], () => refused),
+      ['31 pending none', '301 down critical', '3411 over'],
+      HOUR,
+    ],
+    'has no watched owner, and one pod was refused': [
+      [
+        [0, refused],
+        [10, has('a', 'ready', 10)],
+      ],
+      [],
+    ],
+    'is a Job whose next pod is refused': [
+      [[0, owner('Job', { status: { succeeded: 1 } })], ...at([0, 41, 82, 164, 328], () => refusedJob)],
+      ['31 pending none', '301 down critical'],
+      600,
+    ],
+    'is a Job with many short pods': [
+      Array.from({ length: 60 }, (_, run) => 20 * run).flatMap((second) => [
+        [second, has(`p${second}`, 'pending', second, JOB)],
+        [second + 15, has(`p${second}`, 'ready', second + 15, JOB)],
+        [second + 20, has(`p${second}`, 'done', second + 20, JOB)],
+      ]),
+      [],
+    ],
+    'is a Job that another controller manages': [
+      [[0, owner('Job', { spec: { managedBy: 'kueue.x-k8s.io/multikueue' } })]],
+      [],
+    ],
     'is a suspended Job': [[[0, owner('Job', { spec: { suspend: true } })]], []],
   },
   'a failed Job': {
@@ -203,10 +257,14 @@ const STORIES = {
         '3701 pending none',
         '4003 over',
         '7301 pending none',
-        '7603 crashes warning',
+        '7305 crashes warning',
         '14501 over',
       ],
       5 * HOUR,
+    ],
+    'come every four minutes': [
+      [[0, serving()], ...crashes([100, 340, 580, 820, 1060], 10)],
+      ['101 pending none', '1061 crashes warning'],
     ],
     'come every two days': [
       [[0, serving()], ...crashes([100, 100 + 48 * HOUR, 100 + 96 * HOUR], 2)],
@@ -222,7 +280,7 @@ const STORIES = {
         [0, serving(name)],
         ...crashes([100], 2, name, { reason: 'OOMKilled' }),
       ]),
-      ['101 pending none', '403 crashes warning', '1001 over'],
+      ['101 pending none', '105 crashes warning', '1001 over'],
     ],
     'are fewer than the replicas': [
       [[0, ['a', 'b', 'c', 'd'].map((name) => serving(name))], ...crashes([100, 500, 900], 2)],
