@@ -36,8 +36,8 @@ export const WATCHER_MUTANTS = mutantsOf({
   ],
   'watcher: an outage is a warning first': [
     VERDICT,
-    'short === undefined || down !== undefined',
-    'short === undefined',
+    '!isOpen && isMostlyDown(down, nowMs)',
+    'false',
     verdict,
   ],
   'watcher: a rollback leaves the crashes listed': [

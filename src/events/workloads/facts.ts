@@ -109,7 +109,7 @@ export function podFactsOf(pod: V1Pod): PodFacts {
   if (status?.phase === 'Succeeded' || status?.phase === 'Failed') return { ...facts, state: 'idle' };
   if (spec?.schedulingGates?.length) return { ...facts, state: 'idle', sinceMs: Number.POSITIVE_INFINITY };
   // A pod that runs to completion serves nobody, so it works while it runs. A Job limits its own attempts.
-  const runs = kind === 'Job' || containersOf(pod).some(({ state }) => state?.running);
+  const runs = kind === 'Job' || reasonOf(pod).problem === 'is not ready';
   if (ready?.status === 'True' || (completes && runs && status?.phase === 'Running'))
     return { ...facts, state: 'ready' };
   return { ...facts, state: 'lacking', reason: reasonOf(pod) };

@@ -10,8 +10,6 @@ export const DAY_MS = 24 * HOUR_MS;
 /** Something repeats if it has occurred so many times. */
 export const REPEATS = 3;
 
-export const NO_PODS = 'cannot create pods';
-
 /** Explains a problem, and never sets its urgency. */
 export interface Blame extends Reason {
   readonly pod: PodIdentity | undefined;

@@ -5,7 +5,6 @@ import type { Change } from '../../kubernetes/index.ts';
 import { identityOf, OPT_OUT_ANNOTATION, type PodIdentity, workloadOf } from '../../shipping/pod-source.ts';
 import { countOf, lastMsOf } from '../records.ts';
 import { crashesOf, type Owner, ownerFactsOf, podFactsOf } from './facts.ts';
-import { NO_PODS } from './problem.ts';
 import { type ProblemReport, Reporter } from './reporter.ts';
 import { Workload } from './workload.ts';
 
@@ -75,6 +74,7 @@ export class Problems {
     const tracked = this.#trackedOf(object.metadata?.namespace, pod);
     // A pod can be orphaned or adopted.
     if (before && before.tracked !== tracked) this.#forget('Pod', key);
+    if (tracked.source.uid !== undefined) tracked.source = pod;
     const crashIds: string[] = [];
     for (const crash of pod.collect === 'false' ? [] : crashesOf(object)) {
       const id = `${crash.container} ${crash.timeMs}`;
@@ -138,10 +138,8 @@ export class Problems {
     this.#startMs ??= nowMs;
     const due: ProblemReport[] = [];
     for (const [key, reporter] of this.#all) {
-      const { workload } = reporter;
-      let verdict = isCurrent ? workload.advance(nowMs, reporter.open) : reporter.open;
-      // An owner that is not watched may have been scaled down.
-      if (verdict?.problem === NO_PODS && unwatched.has(reporter.source.owner?.kind)) verdict = reporter.open;
+      const { workload, open, source } = reporter;
+      const verdict = isCurrent ? workload.advance(nowMs, open, unwatched.has(source.owner?.kind)) : open;
       due.push(...reporter.reportsOf(verdict, nowMs, this.#isNew(nowMs)));
       if (isCurrent && workload.isEmpty && !verdict && !reporter.open) this.#all.delete(key);
     }

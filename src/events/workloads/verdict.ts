@@ -5,16 +5,7 @@ import type { Urgency } from '../../contract/trouble.ts';
 import type { PodIdentity } from '../../shipping/pod-source.ts';
 import type { Crashes } from './crashes.ts';
 import type { OwnerFacts, PodFacts } from './facts.ts';
-import {
-  type Blame,
-  blameOf,
-  DAY_MS,
-  HOUR_MS,
-  MOMENT_MS,
-  NO_PODS,
-  type Problem,
-  REPEATS,
-} from './problem.ts';
+import { type Blame, blameOf, DAY_MS, HOUR_MS, MOMENT_MS, type Problem, REPEATS } from './problem.ts';
 
 /** Kubernetes replaces the pods of a lost node after five minutes. */
 const SHORT_MS = PATIENCE_MS + 2 * MOMENT_MS;
@@ -67,7 +58,7 @@ export interface Situation {
   readonly warnings: readonly Warning[];
 }
 
-/** While a workload is mostly down, no warning starts, so that an outage gets one alert instead of two. */
+/** While a workload is mostly down, its crashes and Events start no warning, so that an outage gets one alert instead of two. */
 const isMostlyDown = (down: Lack | undefined, nowMs: number): boolean =>
   down !== undefined && 2 * down.totalMs > nowMs - down.sinceMs;
 
@@ -87,7 +78,7 @@ function whyLacking(situation: Situation, { sinceMs }: Lack): Blame {
   // The pods are ready, but have not been so for long enough.
   if (open && ready.length >= wanted && refusal === undefined) return open;
   const message = refusal ?? warnings.at(-1)?.message ?? 'Its controller has not created them';
-  return blameOf({ problem: NO_PODS, message });
+  return blameOf({ problem: 'cannot create pods', message });
 }
 
 /** It wants pods, and has had no ready one for five minutes. In doubt, it alerts, and ends late. */
@@ -113,9 +104,8 @@ const hasFailed: Rule = ({ nowMs, open, worst, owners, failure, succeededMs, cra
 
 /** It has lacked a wanted pod for six minutes. In doubt, it stays quiet through rollouts and drains. */
 const isShort: Rule = (situation) => {
-  const { short, down, open } = situation;
-  if (short === undefined || down !== undefined) return undefined;
-  if (short.totalMs < SHORT_MS && open?.rule !== 'short') return undefined;
+  const { short, open } = situation;
+  if (short === undefined || (short.totalMs < SHORT_MS && open?.rule !== 'short')) return undefined;
   return { ...whyLacking(situation, short), rule: 'short', urgency: 'warning', sinceMs: short.sinceMs };
 };
 

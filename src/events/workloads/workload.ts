@@ -7,7 +7,7 @@ import type { Crash, OwnerFacts, PodFacts } from './facts.ts';
 import { MOMENT_MS, type Problem } from './problem.ts';
 import { type Lack, type Member, type Situation, verdictOf, type Warning } from './verdict.ts';
 
-type Pods = Pick<Situation, 'owners' | 'wanted' | 'ready' | 'lacking' | 'refusal'>;
+type Pods = Pick<Situation, 'wanted' | 'ready' | 'lacking' | 'refusal'>;
 
 /** The kubelet's repeats say less than the warning that names the cause. */
 const MERE_REPEAT = /^BackOff|^Failed: Error: \w+$/;
@@ -49,7 +49,7 @@ export class Workload {
   #failure: OwnerFacts['outcome'];
   #succeededMs = 0;
   #skippedMs = 0;
-  /** The Events about refused pods since the last new pod. */
+  /** The Events about refused pods since a pod was last created or deleted. */
   #refusals: Warning | undefined;
 
   constructor(mayPage: boolean) {
@@ -59,20 +59,24 @@ export class Workload {
   /** Null if the pod is deleted. */
   notePod(pod: PodIdentity, facts: PodFacts | null): void {
     this.#isQuiet = false;
+    const before = this.#members.get(pod.uid);
+    if (before === undefined || facts === null) this.#refusals = undefined;
+    if (pod.collect === 'false' && this.#crashes.latest?.pod.uid === pod.uid) this.#crashes = new Crashes();
     if (facts === null) {
       this.#members.delete(pod.uid);
       return;
     }
-    const before = this.#members.get(pod.uid);
     const relapses = before?.state === 'ready' && facts.state !== 'ready';
     const hasRelapsed = relapses || facts.hasRelapsed || before?.hasRelapsed === true;
     // A rollout that advances is not short of pods, however long it takes.
     const advances = before?.state === 'lacking' && facts.state === 'ready' && !hasRelapsed;
     if (advances && this.#short) this.#short = { ...this.#short, totalMs: 0 };
-    // A short run is never steady.
-    if (facts.state === 'done' && before && before.state !== 'done') this.#down = this.#short = undefined;
-    if (before === undefined) this.#refusals = undefined;
     this.#members.set(pod.uid, { ...facts, pod, hasRelapsed, warning: before?.warning });
+    // A short run is never steady, so its success counts instead. It says nothing about a pod that keeps restarting.
+    if (facts.state !== 'done' || before === undefined || before.state === 'done') return;
+    if (this.#members.values().some((one) => isLive(one) && one.hasRestarted)) return;
+    this.#down = this.#short = undefined;
+    this.#servedMs = this.#advancedMs ?? 0;
   }
 
   /** Null if the owner is deleted. The outcome of a Job outlives it. */
@@ -125,7 +129,7 @@ export class Workload {
   }
 
   /** Takes the workload to the present, and returns its problem. `open` is the one that the log has. */
-  advance(nowMs: number, open: Problem | undefined): Problem | undefined {
+  advance(nowMs: number, open: Problem | undefined, isOwnerStale: boolean): Problem | undefined {
     // While no round ran, the pods may have been ready.
     const passedMs = Math.min(nowMs - (this.#advancedMs ?? nowMs), MOMENT_MS);
     this.#advancedMs = nowMs;
@@ -133,7 +137,7 @@ export class Workload {
       this.#servedMs = nowMs;
       return undefined;
     }
-    const pods = this.#podsAt(nowMs);
+    const pods = this.#podsAt(nowMs, this.#hasHadOwner && !isOwnerStale);
     this.#advanceLacks(pods, passedMs, nowMs);
     this.#forget(nowMs, open);
     const problem = verdictOf({
@@ -145,6 +149,7 @@ export class Workload {
       short: this.#short,
       crashes: this.#crashes,
       hasCrashedPod: this.#members.has(this.#crashes.latest?.pod.uid),
+      owners: [...this.#owners.values()],
       failure: this.#failure,
       succeededMs: this.#succeededMs,
       skippedMs: this.#skippedMs,
@@ -158,22 +163,20 @@ export class Workload {
   }
 
   /** It wants the larger of its owner's number and its live pods, so the pods of other controllers are judged too. */
-  #podsAt(nowMs: number): Pods {
-    const all = [...this.#members.values()];
-    const owners = [...this.#owners.values()];
-    const due = all.filter((member) => isLive(member) || member.sinceMs <= nowMs);
-    const live = due.filter((member) => isLive(member) || (member.state === 'leaving' && !this.#hasHadOwner));
-    const asked = owners.reduce((most, { wanted }) => Math.max(most, wanted), 0) - (all.length - due.length);
+  #podsAt(nowMs: number, knowsOwner: boolean): Pods {
+    const owners = knowsOwner ? [...this.#owners.values()] : [];
+    const due = [...this.#members.values()].filter((one) => isLive(one) || one.sinceMs <= nowMs);
+    const live = due.filter((one) => isLive(one) || (one.state === 'leaving' && !knowsOwner));
     // Without an owner's number, only Events show that a controller wants another pod.
-    const needsEvents = !this.#hasHadOwner || owners.some(({ isActive }) => isActive);
-    const refusals =
-      needsEvents && this.#refusals && nowMs < retryMsAfter(this.#refusals) ? this.#refusals : undefined;
+    const needsEvents = !knowsOwner || owners.some(({ isActive }) => isActive);
+    const isRefused = needsEvents && this.#refusals !== undefined && nowMs < retryMsAfter(this.#refusals);
+    const refusal = isRefused ? this.#refusals?.message : owners.find((one) => one.refusal)?.refusal;
+    const excused = refusal === undefined ? this.#members.size - due.length : 0;
     return {
-      owners,
-      wanted: Math.max(asked, live.length + (refusals ? 1 : 0)),
+      wanted: Math.max(live.length + Number(isRefused), ...owners.map(({ wanted }) => wanted - excused)),
       ready: live.filter(({ state }) => state === 'ready'),
       lacking: due.filter(({ reason }) => reason).sort((one, other) => one.sinceMs - other.sinceMs),
-      refusal: owners.find(({ refusal }) => refusal)?.refusal ?? refusals?.message,
+      refusal,
     };
   }
 

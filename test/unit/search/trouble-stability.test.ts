@@ -2,6 +2,7 @@
 // test, and `SEED` chooses other workloads, moments and shifts against the buckets.
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
+import { DemoWatcher } from '../../../src/stack/demo-watcher.ts';
 import { podLogRequests } from '../../../src/stack/pod-logs.ts';
 import { FAILURES } from '../../fixtures/failures/depot.ts';
 import { storiesOf } from '../../fixtures/trouble/program.ts';
@@ -137,7 +138,8 @@ const valuesOf = (attributes = []) =>
 it('keeps the broken workloads of the demo after its last line, and blames no other', async () => {
   const endMs = shifted(new Random(SEED));
   const recording = new PodStory('demo', endMs);
-  for (const body of await podLogRequests(endMs))
+  const requests = await podLogRequests(endMs);
+  for (const body of [...requests, new DemoWatcher().requestOf(requests, endMs)])
     for (const { resource, scopeLogs } of JSON.parse(body).resourceLogs)
       for (const record of scopeLogs.flatMap(({ logRecords }) => logRecords))
         recording.lines.push({

@@ -140,16 +140,18 @@ test('a pod that has opted out is not blamed, and does not hide the outage of th
   });
 });
 
-test('missing pods are no problem while the watch of their owner is broken', () => {
-  const lastRuleWithout = (kind: string) => {
+test('while the watch of its owner is broken, a workload is judged by its pods and Events', () => {
+  const lastRuleWithout = (kind: string, ...steps) => {
     const all = new Problems();
-    owner('Deployment')(all);
+    for (const step of [owner('Deployment'), ...steps]) step(all, msAt(600));
     const rounds = Array.from({ length: 20 }, (_, round) =>
       all.takeDue(msAt(30 * round), true, new Set([kind])),
     );
     return rounds.flat().at(-1)?.problem.rule;
   };
   assert.deepEqual([lastRuleWithout('Deployment'), lastRuleWithout('Job')], [undefined, 'down']);
+  const refused = told('FailedCreate', { about: { kind: 'Deployment', name: 'web' } });
+  assert.equal(lastRuleWithout('Deployment', refused), 'down');
 });
 
 test("a sidecar's stop at the end of a Job is no crash", () => {
@@ -160,4 +162,14 @@ test("a sidecar's stop at the end of a Job is no crash", () => {
     return reportsOf([[0, listed(object)]], 2).length;
   };
   assert.deepEqual([problemsIn('done'), problemsIn('ready')], [0, 1]);
+});
+
+test('no collected record names a pod after it has opted out', () => {
+  const optedOut = { metadata: { annotations: { 'distributed-logger/collect': 'false' } } };
+  const reports = reportsOf([
+    [0, has('a', 'crashed', 0)],
+    [100, has('a', 'crashed', 0, optedOut)],
+  ]);
+  const later = reports.filter(({ second }) => second > 100);
+  assert.deepEqual(new Set(later.map(({ pod }) => pod.collect)), new Set(['false']));
 });

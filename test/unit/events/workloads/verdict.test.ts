@@ -152,6 +152,35 @@ const STORIES = {
       [[0, wants(1), has('a', 'ready', -9000, { marked: 0, grace: 1800 }), has('b', 'pending', 0)]],
       ['31 pending none', '301 down critical'],
     ],
+    'has a pod that drains, and no other is admitted': [
+      [
+        [
+          0,
+          REFUSED,
+          has('a', 'ready', -9000, { marked: 0, grace: HOUR }),
+          has('b', 'ready', -9000, { marked: 0, grace: HOUR }),
+        ],
+      ],
+      ['31 pending none', '301 down critical'],
+    ],
+    'has no watched owner, and is scaled to zero after refusals': [
+      [[0, serving()], ...at([1, 41, 82, 164], () => refused), [200, loses('a')]],
+      ['31 pending none', '201 over'],
+    ],
+    'is in a crash loop while another pod of its owner succeeds': [
+      [
+        ...loop(),
+        ...at([200, 440], (second) =>
+          ['pending', 'done'].map((is) =>
+            has(`p${second}`, is, second, {
+              kind: 'Job',
+              metadata: { ownerReferences: pod('a', 'ready', 0).metadata.ownerReferences },
+            }),
+          ),
+        ),
+      ],
+      ['3 pending none', '310 down critical'],
+    ],
     'has a pod that a finalizer keeps': [
       [[0, wants(1, 'StatefulSet'), has('a', 'ready', -9000, { ...SET, marked: 0 })]],
       ['60 pending none', '330 down critical'],
