@@ -1,5 +1,5 @@
 // Reduces pods and their owners to what the rules need. No text of a spec is kept, since it may hold secrets.
-import type { V1DaemonSet, V1Deployment, V1Job, V1Pod } from '@kubernetes/client-node';
+import type { V1ContainerStatus, V1DaemonSet, V1Deployment, V1Job, V1Pod } from '@kubernetes/client-node';
 import { containersOf, isStopped } from '../pods.ts';
 
 /** What went wrong, in Kubernetes' words. If it has `run`, the last lines of that run of the container may say more. */
@@ -56,6 +56,9 @@ const SIGTERM_CODE = 143;
 /** The kubelet reports the first status of a pod within this time. */
 const START_MS = 30_000;
 
+const isWorking = ({ state }: V1ContainerStatus): boolean =>
+  state?.running !== undefined || state?.terminated?.exitCode === 0;
+
 function reasonOf(pod: V1Pod): Reason {
   const messageOf = (type: string): string | undefined =>
     pod.status?.conditions?.find((one) => one.type === type)?.message;
@@ -109,7 +112,7 @@ export function podFactsOf(pod: V1Pod): PodFacts {
   if (status?.phase === 'Succeeded' || status?.phase === 'Failed') return { ...facts, state: 'idle' };
   if (spec?.schedulingGates?.length) return { ...facts, state: 'idle', sinceMs: Number.POSITIVE_INFINITY };
   // A pod that runs to completion serves nobody, so it works while it runs. A Job limits its own attempts.
-  const runs = kind === 'Job' || reasonOf(pod).problem === 'is not ready';
+  const runs = kind === 'Job' || status?.containerStatuses?.every(isWorking);
   if (ready?.status === 'True' || (completes && runs && status?.phase === 'Running'))
     return { ...facts, state: 'ready' };
   return { ...facts, state: 'lacking', reason: reasonOf(pod) };

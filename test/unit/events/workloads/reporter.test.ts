@@ -173,3 +173,13 @@ test('no collected record names a pod after it has opted out', () => {
   const later = reports.filter(({ second }) => second > 100);
   assert.deepEqual(new Set(later.map(({ pod }) => pod.collect)), new Set(['false']));
 });
+
+test("an operator's pod that runs to completion is down while it crashes beside a running sidecar", () => {
+  const rulesOf = (state: string) => {
+    const object = pod('a', state, -900, { kind: 'Workflow' });
+    object.spec.restartPolicy = 'OnFailure';
+    object.status.initContainerStatuses = [{ name: 'proxy', restartCount: 0, state: { running: {} } }];
+    return reportsOf([[0, listed(object)]], 2).map(({ problem }) => problem.rule);
+  };
+  assert.deepEqual([rulesOf('crashed')[0], rulesOf('unready')], ['down', []]);
+});
