@@ -205,7 +205,10 @@ export const OWNER_MUTANTS = {
     ['this.#last?.backup === backup', 'this.#last.url === url'],
     'true',
   ),
-  ...without('events/pods.ts', 'events/twins', '${metadata?.uid}/${run.name}', ['metadata?.uid', 'run.name']),
+  ...without('events/pods.ts', 'events/twins', '${pod.metadata?.uid}/${run.name}', [
+    'pod.metadata?.uid',
+    'run.name',
+  ]),
   ...without('display/pod-lines.js', 'display/twins', "['cluster', 'namespace', 'pod', 'container']", [
     'cluster',
     'namespace',
