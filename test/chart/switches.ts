@@ -757,7 +757,7 @@ export const SWITCHES: Readonly<Record<string, Switch>> = {
     value: 'gossip',
     within: 'secure',
     line: 'key: gossip',
-    changes: [CONSUL],
+    changes: [CONSUL, 'Deployment/-acl'],
   },
   'consul.replicas': {
     value: 5,

@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
+import { DemoWatcher } from '../../src/stack/demo-watcher.ts';
 import { podLogRequests } from '../../src/stack/pod-logs.ts';
 import { sharedConsul } from '../support/consul.ts';
 import { fixtureLines } from '../support/fixture-lines.ts';
@@ -33,7 +34,10 @@ async function store(api: string, lines: readonly string[]): Promise<void> {
   const body = JSON.stringify({ settings: { 'otlp.format': 'line', 'budget.bytes': -1 } });
   const headers = { 'content-type': 'application/json' };
   assert.ok((await fetch(`${api}/api/v1/topics/pods`, { method: 'PUT', headers, body })).ok);
-  for (const request of await podLogRequests(END_MS)) await collect(api, request);
+  // The last release derives its trouble rows from the Events, and today's code reads them in the watcher's records.
+  const requests = await podLogRequests(END_MS);
+  for (const request of [...requests, new DemoWatcher().requestOf(requests, END_MS)])
+    await collect(api, request);
 }
 
 test(`today's code answers as the last release does, with SEED=${SEED}`, async (t) => {

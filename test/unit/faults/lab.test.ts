@@ -155,7 +155,7 @@ describe('the lab', { skip: process.platform !== 'linux' && 'it runs only on Lin
     const { root, env, write } = machine(t, [...HARMLESS, 'chmod', 'mkdir']);
     const kubectl = `#!/bin/sh
       [ -e ${root}/failed ] || { : >${root}/failed; exit 1; }
-      [ "$2" != pvc ] || echo 1234 logs data 8Gi
+      [ "$2" != pvc ] || printf '%s\\n' '999 logs other 8Gi missing' '1234 logs data 8Gi standard'
       [ "$1" != apply ] || cat >>${root}/applied`;
     write('cache/bin/kubectl', kubectl);
     write('applied');
@@ -167,6 +167,7 @@ describe('the lab', { skip: process.platform !== 'linux' && 'it runs only on Lin
       await eventually('it applies a volume', () => isApplied() || provisioner.exitCode !== null, TIMEOUT_MS);
       assert.equal(provisioner.exitCode, null);
       assert.ok(existsSync(`${env.LAB_STATE}/volumes/1234`));
+      assert.ok(!existsSync(`${env.LAB_STATE}/volumes/999`));
     } finally {
       if (provisioner.exitCode === null) process.kill(-provisioner.pid, 'SIGKILL');
       await ended;
