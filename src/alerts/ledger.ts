@@ -97,6 +97,8 @@ export class Ledger {
   #listed: ReadonlySet<string> | null = null;
   #listedBefore: ReadonlySet<string> | null = null;
   #suspects: readonly Row[] = [];
+  /** The late problems of the last list. Their alerts start in the next round, unless its list shows that they are over. */
+  #waiting: readonly Row[] = [];
   #round = 0;
   #failedRounds = 0;
   #recoveredRound = 0;
@@ -149,6 +151,8 @@ export class Ledger {
     );
     this.#failedRounds += 1;
     this.#listed ??= new Set();
+    this.#startFor(this.#waiting, nowMs);
+    this.#waiting = [];
     for (const alert of this.#firing.values()) alert.isDue = true;
     if (!this.#countIncomplete(nowMs)) return;
     const description = `The sender cannot fetch the trouble list (${reason}). Check its log, and run dlog health.`;
@@ -171,8 +175,10 @@ export class Ledger {
     this.#listed = new Set([...list.rows, ...list.suspects].map(workloadKeyOf));
     this.#suspects = list.suspects;
     this.#review(list, this.#workloadAlerts(), nowMs);
-    const isPunctual = list.isWhole && this.#incomplete === null;
-    const ready = list.rows.filter((row) => !this.#mustWait(row, isPunctual, nowMs));
+    const ready = list.rows.filter((row) => !this.#mustWait(row, list.isWhole, nowMs));
+    this.#waiting = list.rows.filter(
+      (row) => row.kind !== 'silence' && this.#mustWait(row, list.isWhole, nowMs),
+    );
     const isFull = this.#startFor(ready, nowMs) > 0 || this.#lacksRoomFor(list.suspects);
     if (list.isWhole) this.#incomplete = null;
     const staysIncomplete = !list.isWhole && this.#countIncomplete(nowMs);
@@ -275,12 +281,12 @@ export class Ledger {
     }
   }
 
-  /** A late problem waits for the next list only while the loggers keep up, because that list may otherwise take minutes. */
-  #mustWait(row: Row, isPunctual: boolean, nowMs: number): boolean {
+  /** A late problem waits for one round only after a whole list, because a logger that does not keep up may take minutes for the next. */
+  #mustWait(row: Row, isWhole: boolean, nowMs: number): boolean {
     const wasListed = this.#listedBefore?.has(workloadKeyOf(row)) ?? true;
     // A silence rests on missing lines, which may still be in a collector's backlog.
     if (row.kind === 'silence') return !wasListed || !this.#isRecovered;
-    return isPunctual && !wasListed && row.since < nowMs - FRESH_MS;
+    return isWhole && !wasListed && row.since < nowMs - FRESH_MS;
   }
 
   /** Starts alerts for new rows. Returns the number of rows for which there is no room. Older alerts are never displaced. */

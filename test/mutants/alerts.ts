@@ -213,7 +213,7 @@ export const ALERT_MUTANTS = mutantsOf({
   ],
   'alerts: a backlog ends an alert': [LEDGER, ' || !this.#isRecovered) return', ') return', ledger],
   'alerts: a backlog starts an alert': [LEDGER, '!wasListed || !this.#isRecovered', '!wasListed', ledger],
-  'alerts: an outage waits for a list that may never come': [LEDGER, 'isPunctual && ', '', ledger],
+  'alerts: an outage waits for a list that may never come': [LEDGER, 'return isWhole && ', 'return ', ledger],
   'alerts: an incomplete list ends an alert': [
     LEDGER,
     'else if (isWhole) this',
@@ -247,7 +247,7 @@ export const ALERT_MUTANTS = mutantsOf({
     'true',
     ledger,
   ],
-  'alerts: a recheck starts an alert for a silence': [LEDGER, "kind !== 'silence'", 'true', ledger],
+  'alerts: a recheck starts an alert for a silence': [LEDGER, "=> kind !== 'silence'", '=> true', ledger],
   'alerts: an alert that starts again is also sent as ended': [
     LEDGER,
     '    this.#resolved.delete(labelsKeyOf(content));\n',

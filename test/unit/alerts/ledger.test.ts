@@ -92,10 +92,22 @@ test('an old problem needs two lists, since the lines that end it may be late to
   }
 });
 
+test("after an outage, a backlog's problem waits for one round, even if that round fails", () => {
+  for (const [next, expected] of [
+    [[], []],
+    [[row('cart', 'crash', OLD)], ['+cart crash']],
+    [null, ['+cart crash']],
+  ]) {
+    const { rounds } = setUp();
+    rounds(3, null);
+    assert.deepEqual(rounds(1, [row('cart', 'crash', OLD)]), []);
+    assert.deepEqual(rounds(1, next), expected);
+  }
+});
+
 test('only a silence waits for a second list while the loggers do not keep up', () => {
   for (const kind of TROUBLE_KINDS)
     for (const [before, isWhole] of [
-      [null, true],
       [null, false],
       [[], false],
     ]) {
