@@ -281,7 +281,7 @@ export const SUITES: Readonly<Record<string, Suite>> = {
       about: '[real loggers on a fast clock](#ninety-days)',
       tier: 'release',
       lane: 'local',
-      minutes: 85,
+      minutes: 95,
       tools: ['pip'],
     },
     files: 'test/ninety-days/*.test.ts',
@@ -316,6 +316,19 @@ export const SUITES: Readonly<Record<string, Suite>> = {
       tools: ['Kubernetes', 'Go'],
       files: 'test/e2e/{closing,plain,readme,upgrade}.test.ts',
     },
+  },
+  scenarios: {
+    whole: {
+      about:
+        'the alerts on 15 faults and 15 harmless events, also through a drain, a reboot and a restart of the watcher',
+      tier: 'release',
+      lane: 'cluster',
+      minutes: 33,
+      tools: ['Kubernetes', 'Alertmanager', 'BusyBox'],
+    },
+    files: 'test/scenarios/*.test.ts',
+    concurrency: 1,
+    timeoutMs: 45 * MINUTE_MS,
   },
   skaffold: {
     whole: {

@@ -8,6 +8,7 @@ import { basename, join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { findBusybox } from '../../scripts/tools/index.ts';
+import { readerOf } from '../e2e/pods/install.ts';
 import { Lab } from '../faults/lab.ts';
 import { uncordon } from '../faults/nemesis/drains.ts';
 import { startAlertmanager } from '../support/alertmanager.ts';
@@ -17,7 +18,6 @@ import { loadImage } from '../support/kube-images.ts';
 import { installForPods } from '../support/kube-pods-install.ts';
 import { NAME, type Stack } from '../support/kube-stack.ts';
 import { manifests } from '../support/tools.ts';
-import { readerOf } from './pods/install.ts';
 
 const { LAB } = process.env;
 const RUN_MS = 13 * 60_000;
