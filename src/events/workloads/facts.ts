@@ -53,6 +53,8 @@ const REPLACING_KINDS: readonly unknown[] = [undefined, 'ReplicaSet', 'Replicati
 const LOST_REASONS: readonly unknown[] = ['Unknown', 'ContainerStatusUnknown'];
 const JOB_CONTROLLER = 'kubernetes.io/job-controller';
 const SIGTERM_CODE = 143;
+/** A node that shuts down sends SIGTERM once. It is a crash only if it comes this soon after a restart. */
+const REPEAT_MS = 12 * 60_000;
 /** The kubelet reports the first status of a pod within this time. */
 const START_MS = 30_000;
 
@@ -128,10 +130,11 @@ export function crashesOf(pod: V1Pod): Crash[] {
     const { exitCode, reason, message, startedAt, finishedAt } =
       state?.terminated ?? lastState?.terminated ?? {};
     const isOutOfMemory = reason === 'OOMKilled';
-    if (!isOutOfMemory && (!exitCode || exitCode === SIGTERM_CODE || LOST_REASONS.includes(reason)))
-      return [];
     // The count rises when the next run begins.
     const run = restartCount - (state?.running ? 1 : 0);
+    const isRepeat = run > 0 && msOf(finishedAt) - msOf(startedAt) <= REPEAT_MS;
+    const isShutdown = (exitCode === SIGTERM_CODE && !isRepeat) || LOST_REASONS.includes(reason);
+    if (!isOutOfMemory && (!exitCode || isShutdown)) return [];
     const problem = isOutOfMemory ? 'ran out of memory' : `exited with code ${exitCode}`;
     const times = { timeMs: msOf(finishedAt), earlierMs: run > 0 ? msOf(startedAt) : undefined };
     // After an ordinary exit, the message is the program's own text. A record would repeat that after an erasure.

@@ -8,13 +8,13 @@ const OWNER_NAMES = { ReplicaSet: 'web-5d7f5dd879' };
 function containerOf(
   state: string,
   since: number,
-  { restarts = 0, code = 1, reason = 'Error', message = undefined },
+  { restarts = 0, code = 1, reason = 'Error', message = undefined, ranFor = 1 },
 ) {
   const terminated = {
     exitCode: code,
     reason,
     message,
-    startedAt: timeAt(since - 1),
+    startedAt: timeAt(since - ranFor),
     finishedAt: timeAt(since),
   };
   const states = { crashed: { terminated }, noImage: { waiting: { reason: 'ImagePullBackOff' } } };

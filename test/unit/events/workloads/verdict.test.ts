@@ -323,9 +323,14 @@ const STORIES = {
       [
         [0, serving()],
         ...crashes([100, 500, 900], 2, 'a', { reason: 'Unknown', code: 255 }),
-        ...crashes([300, 700, 1100], 2, 'a', { code: 143 }),
+        ...crashes([300, 700, 1100], 2, 'a', { code: 143, ranFor: HOUR }),
       ],
       [],
+    ],
+    'are SIGTERMs soon after each restart': [
+      [[0, serving()], ...crashes([100, 700, 1300, 1900], 2, 'a', { code: 143, ranFor: 598 })],
+      ['701 pending none', '1003 over', '1301 pending none', '1305 crashes warning'],
+      2000,
     ],
     'are kills for a probe, each of which counts once': [
       [
