@@ -105,7 +105,7 @@ const here = (s: State): readonly Member[] => [
 function absence(s: State, { id, uid }: Member): string | null {
   if (here(s).some((member) => member.uid === uid)) return null;
   const isReplaced = here(s).some((member) => member.id === id);
-  return `${id} with uid ${uid}, ${isReplaced ? 'whose volume is new' : 'which is not connected'}`;
+  return `${id}, ${isReplaced ? 'whose volume is new' : 'which is not connected'}`;
 }
 
 const byId = (members: readonly Member[]): readonly Member[] =>

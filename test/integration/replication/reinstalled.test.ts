@@ -11,15 +11,13 @@ import { Loggers } from '../../support/loggers.ts';
 
 const consul = sharedConsul();
 
-/** Like `helm uninstall` followed by deleting the volumes. Resolves with the uid that logger-0 had. */
-async function uninstall(loggers: Loggers): Promise<string> {
+/** Like `helm uninstall` followed by deleting the volumes. */
+async function uninstall(loggers: Loggers): Promise<void> {
   const leader = await loggers.inSync();
   const response = await fetch(`${leader.api}/api/v1/log`, { method: 'POST', body: 'before' });
   assert.equal(response.status, 200);
-  const uid = (await leader.status())?.members.find(({ id }) => id === 'logger-0')?.uid;
   await Promise.all(loggers.all.map((logger) => logger.terminate()));
   await Promise.all(loggers.all.map((logger) => logger.wipe()));
-  return String(uid);
 }
 
 /** Like `consul kv delete`. */
@@ -44,10 +42,10 @@ async function appendFirst(loggers: Loggers): Promise<void> {
 
 test('new volumes with an old register: the loggers report it, and begin an empty log only on an operator’s request', async (t) => {
   const loggers = await Loggers.start(t, { consulUrls: consul().urls });
-  const uid = await uninstall(loggers);
+  await uninstall(loggers);
   for (const logger of loggers.all) logger.start();
   const [asked] = loggers.all as [LoggerProcess];
-  const why = `logger-0 with uid ${uid}, whose volume is new`;
+  const why = 'logger-0, whose volume is new';
   const unready = await eventually('it is not ready, and says why', async () => {
     const response = await fetch(`${asked.api}/readyz`).catch(() => null);
     const problem = (await response?.json()) as Problem | undefined;

@@ -34,7 +34,7 @@ test('all volumes are new: each logger names the members that the register wants
   for (const id of ALL)
     assert.equal(
       whyLeaderless(story.state(id)),
-      'a leader needs 2 of the 3 members that the register in Consul names; missing: a with uid a1, whose volume is new; b with uid b1, whose volume is new; c with uid c1, whose volume is new',
+      'a leader needs 2 of the 3 members that the register in Consul names; missing: a, whose volume is new; b, whose volume is new; c, whose volume is new',
     );
   assert.match(
     rebuild(story, 'a') ?? '',
@@ -128,7 +128,7 @@ test('a rebuild is refused with the reason when Consul or the other loggers prev
   story.pass(1000);
   assert.equal(
     whyLeaderless(story.state('c')),
-    'the register in Consul is missing; it is written again once all members last seen agree; waiting for a with uid a1, which is not connected; b with uid b1, which is not connected',
+    'the register in Consul is missing; it is written again once all members last seen agree; waiting for a, which is not connected; b, which is not connected',
   );
   story.writesLost = true;
   assert.equal(
@@ -158,7 +158,7 @@ test('a voter that may have lost records is named while it waits for all members
   for (const id of ['b', 'c'])
     assert.equal(
       whyLeaderless(story.state(id)),
-      'b may have lost records in a power failure or by damage, and counts only with all members; missing: a with uid a1, which is not connected. If they cannot return, "dlog give-up 1-end" continues without the log\'s offsets 1-end',
+      'b may have lost records in a power failure or by damage, and counts only with all members; missing: a, which is not connected. If they cannot return, "dlog give-up 1-end" continues without the log\'s offsets 1-end',
     );
 });
 
