@@ -1,10 +1,10 @@
 // `--demo`: stores the recording, and then its continuation second by second, whichever logger leads.
 import { setTimeout as sleep } from 'node:timers/promises';
-import { LogClient } from '../client/index.ts';
 import { messageOf } from '../errors.ts';
 import { DemoLines, demoRequests } from './demo-lines.ts';
 import { DemoWatcher } from './demo-watcher.ts';
 import { POD_LOGS_TOPIC, postPodLogs } from './pod-logs.ts';
+import { clientFor } from './tokens.ts';
 
 /** Several hours of the demo's lines. */
 const RETENTION_BYTES = 128 * 2 ** 20;
@@ -62,7 +62,7 @@ export async function runDemo(
     persistently((api, inTime) => postPodLogs(api, body, POD_LOGS_TOPIC, inTime));
 
   await persistently(async (target, inTime) => {
-    await using client = new LogClient({ target });
+    await using client = await clientFor('operate', target);
     const settings = { 'retention.bytes': String(RETENTION_BYTES) };
     await client.createTopic(POD_LOGS_TOPIC, { settings, signal: inTime });
   });

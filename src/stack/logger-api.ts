@@ -3,6 +3,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { LeadershipEpoch, Status } from '../contract/index.ts';
 import { deadlineSignal } from '../lib/deadline.ts';
+import { headersFor } from './tokens.ts';
 
 const ANSWER_TIMEOUT_MS = 900;
 const WRITES_TIMEOUT_MS = 10_000;
@@ -24,7 +25,10 @@ export async function takeoverOf(api: string, epoch: number): Promise<Leadership
 
 async function get<T>(url: string): Promise<T | null> {
   try {
-    const response = await fetch(url, { signal: deadlineSignal(ANSWER_TIMEOUT_MS) });
+    const response = await fetch(url, {
+      headers: await headersFor('read'),
+      signal: deadlineSignal(ANSWER_TIMEOUT_MS),
+    });
     return response.ok ? ((await response.json()) as T) : null;
   } catch {
     return null;

@@ -2,7 +2,7 @@
 // in JSON on each line. test/fixtures/pod-logs and test/fixtures/failures have the programs, and the scripts that record them.
 import { readFile } from 'node:fs/promises';
 import { brotliDecompressSync } from 'node:zlib';
-import { LogClient } from '../client/index.ts';
+import { clientFor, headersFor } from './tokens.ts';
 
 export const POD_LOGS_TOPIC = 'pods';
 
@@ -51,7 +51,7 @@ function shifted(time: string, seconds: number): string {
 
 /** Creates the topic, once there is a leader, and stores these requests in it. */
 export async function sendPodLogs(api: string, bodies: string[], topic = POD_LOGS_TOPIC): Promise<void> {
-  await using client = new LogClient({ target: api });
+  await using client = await clientFor('operate', api);
   await client.createTopic(topic, { signal: AbortSignal.timeout(SEND_TIMEOUT_MS) });
   for (const body of bodies) await postPodLogs(api, body, topic, AbortSignal.timeout(SEND_TIMEOUT_MS));
 }
@@ -62,7 +62,11 @@ export async function postPodLogs(
   topic: string,
   signal: AbortSignal,
 ): Promise<void> {
-  const headers = { 'content-type': 'application/json', 'dlog-topic': topic };
+  const headers = {
+    'content-type': 'application/json',
+    'dlog-topic': topic,
+    ...(await headersFor('produce')),
+  };
   const answer = await fetch(`${api}/v1/logs`, { method: 'POST', headers, body, signal });
   const text = await answer.text();
   if (!answer.ok) throw new Error(`the logger answered ${answer.status}: ${text}`);

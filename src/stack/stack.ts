@@ -1,7 +1,6 @@
 // The local stack: Consul, loggers and a producer as processes on this machine. It starts them, restarts those that end, learns
 // from the loggers' log lines which one leads, and stops everything.
 import { setTimeout as sleep } from 'node:timers/promises';
-import { LogClient } from '../client/index.ts';
 import { messageOf } from '../errors.ts';
 import { asSettingError } from '../lib/program.ts';
 import { ManagedProcess, type Program } from './child.ts';
@@ -23,6 +22,7 @@ import {
 } from './layout.ts';
 import { takeoverOf } from './logger-api.ts';
 import { POD_LOGS_TOPIC } from './pod-logs.ts';
+import { clientFor, producerTokenEnvironment } from './tokens.ts';
 
 const PRODUCER = 'producer';
 const RESTART_MS = 1_000;
@@ -89,7 +89,10 @@ export class Stack {
       logger.start();
     }
     if (rate > 0) {
-      const environment = producerEnvironment(around, rate, this.#data.producerId);
+      const environment = {
+        ...producerEnvironment(around, rate, this.#data.producerId),
+        ...producerTokenEnvironment(),
+      };
       this.#producer = this.#process(PRODUCER, PRODUCER, environment);
       this.#producer.start();
     }
@@ -129,14 +132,12 @@ export class Stack {
   async transfer(): Promise<void> {
     const place = this.#layout?.loggers.find(({ id }) => id === this.#leaderId);
     if (!place) return void this.#note('there is no leader that could transfer leadership');
-    const client = new LogClient({ target: apiOf(place) });
     try {
+      await using client = await clientFor('operate', apiOf(place));
       const { to, epoch } = await client.transfer({ signal: AbortSignal.timeout(TRANSFER_TIMEOUT_MS) });
       this.#emit({ event: 'transfer', id: place.id, to, epoch });
     } catch (error) {
       this.#note(`leadership was not transferred: ${messageOf(error)}`);
-    } finally {
-      await client.close();
     }
   }
 
