@@ -1,4 +1,5 @@
 // Which workloads and lines the sender alerts on.
+import { quoted } from '../contract/search-terms.ts';
 import type { TroubleRow } from '../contract/trouble.ts';
 import { JOURNAL_LOGGER } from './journal.ts';
 
@@ -8,8 +9,7 @@ export type Names = { readonly [Name in 'cluster' | 'namespace' | 'workload']?: 
 const MAINTENANCE_MS = 15 * 60_000;
 const OWN_SUFFIXES = ['', '-consul', '-collector', '-events', '-producer'];
 
-export const termOf = (field: string, value: string): string =>
-  `${field}:="${value.replace(/["\\]/g, '\\$&')}"`;
+export const termOf = (field: string, value: string): string => `${field}:=${quoted(value)}`;
 
 /** The trouble list names lines by the first of these fields that they have. */
 const NAME_FIELDS = ['workload', 'pod', 'service'];

@@ -15,8 +15,7 @@ export const TROUBLE_PARAMETERS = {
   maxAgeMs: 30_000,
 } as const;
 
-/** The title of an incomplete answer that has found nothing. */
-export const TROUBLE_UNKNOWN = 'Trouble is unknown';
+export { TROUBLE_UNKNOWN } from './search-terms.ts';
 
 /** The title of an incomplete answer that has found trouble. `title` begins with the number of workloads. */
 export const atLeast = (title: string): string => `At least ${title}`;

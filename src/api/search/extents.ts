@@ -64,7 +64,7 @@ export function committedIn(scope: Scope, given: Positions | null = null, only?:
 
 /** Rejects with LoggerError: not-ready, unknown-topic, offset-out-of-range. */
 export async function extentsOf(scope: Scope, parsed: ParsedSearch, bounds: TimeBounds): Promise<Extents> {
-  const { isBackward, sinceMs, storedSinceMs, positions } = parsed;
+  const { isBackward, sinceMs, storedSinceMs, storedUntilMs, positions } = parsed;
   await requireAllReached(scope, positions);
   const committed = committedIn(scope, positions, parsed.partition);
   const order = orderOf(parsed);
@@ -90,9 +90,13 @@ export async function extentsOf(scope: Scope, parsed: ParsedSearch, bounds: Time
       if (order === 'forward') extent.low = Math.max(extent.low, offset);
       else extent.high = offset;
     }
+    if (storedUntilMs !== undefined && !isTooOld) {
+      const end = await firstStoredAt(scope, extent, storedUntilMs, FOUND.until);
+      extent.high = Math.min(extent.high, Math.max(extent.low, end));
+    }
     if (isTooOld) extent.low = Math.max(extent.low, extent.high);
     else if (storedSinceMs !== undefined)
-      extent.low = Math.max(extent.low, await firstStoredAt(scope, extent, storedSinceMs));
+      extent.low = Math.max(extent.low, await firstStoredAt(scope, extent, storedSinceMs, FOUND.since));
     // This spares the bucket. What is on the volume gets an index.
     else if (skipsToPeriod && extent.low < partition.localFirst)
       extent.low = Math.max(extent.low, await offsetAt(scope, extent, sinceMs - AHEAD_MS_MAX));
@@ -108,10 +112,17 @@ function knownOffsetOf(point: Exclude<ResumePoint, { at: 'log-time' }>, { low, c
 const offsetAt = (scope: Scope, { topic, partition }: Extent, logMs: number): Promise<number> =>
   partition.offsetAt(logMs).catch(unlessVanished(scope, topic));
 
-/** The last result of `firstStoredAt`. The searches of an alert sender ask for the same time, and each partition takes a read. */
-const firstStored = new WeakMap<PartitionLog, { readonly logMs: number; readonly offset: number }>();
+type Found = WeakMap<PartitionLog, { readonly logMs: number; readonly offset: number }>;
 
-async function firstStoredAt(scope: Scope, extent: Extent, logMs: number): Promise<number> {
+/** The last results of `firstStoredAt`. An alert sender and the web UI each repeat one time, and each partition takes a read. */
+const FOUND: Record<'since' | 'until', Found> = { since: new WeakMap(), until: new WeakMap() };
+
+async function firstStoredAt(
+  scope: Scope,
+  extent: Extent,
+  logMs: number,
+  firstStored: Found,
+): Promise<number> {
   const { partition, commit, lastMs } = extent;
   if (lastMs < logMs) return commit;
   const known = firstStored.get(partition);

@@ -4,7 +4,7 @@ import type { OutgoingHttpHeaders, ServerResponse } from 'node:http';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { chunkOf, type Position } from '../../batch/json-rows.ts';
 import { EVENTS, jsonOf, NDJSON } from '../../contract/index.ts';
-import type { ContextEnd, SearchEnd, SearchHint } from '../../contract/search.ts';
+import { type ContextEnd, type SearchEnd, type SearchHint, STORED_UNTIL } from '../../contract/search.ts';
 import { LoggerError } from '../../errors.ts';
 import { loopShare } from '../../lib/loop-share.ts';
 import type { Hit } from '../../search/index.ts';
@@ -35,7 +35,7 @@ import {
   valuesRequestOf,
 } from './request.ts';
 import { SearchRun } from './run.ts';
-import { pauseFor, type Scope, scopeAt, scopeNow, scopeOf, stateOf } from './scope.ts';
+import { pauseFor, type Scope, scopeAt, scopeNow, scopeOf, stateOf, storedUntilMsOf } from './scope.ts';
 import { GapNotices, withScopeHints } from './scope-hints.ts';
 import { withSharedLines } from './shared-lines.ts';
 import { troubleHandlerOf } from './trouble.ts';
@@ -156,6 +156,18 @@ const allHints = (
   hints: [...coverage.hints, ...run.groupHints, ...(found.hints ?? []), ...deleted],
 });
 
+/** Call it just before the search begins. A later page covers the records of the first, so it has no such header. */
+function tellStoredUntil(
+  reply: FastifyReply,
+  scope: Scope,
+  wanted: ParsedSearch,
+  { service }: ApiContext,
+): void {
+  if (wanted.isContinued) return;
+  const untilMs = Math.min(wanted.storedUntilMs ?? Number.POSITIVE_INFINITY, storedUntilMsOf(scope, service));
+  reply.header(STORED_UNTIL, new Date(untilMs).toISOString());
+}
+
 /** Sends status and header fields. Fastify no longer handles the response after this. */
 function begin(reply: FastifyReply, type: string): ServerResponse {
   // Without the last one, nginx delays rows until a buffer is full.
@@ -213,6 +225,7 @@ async function sendRanking(
   paused: PausedSearches,
 ): Promise<void> {
   let failure: LoggerError | null = null;
+  tellStoredUntil(reply, scope, wanted, context);
   const end = await aggregation(scope, wanted, reply, context, paused, async (hits, left) => {
     const response = begin(reply, NDJSON);
     if (reply.request.method === 'HEAD') return;
@@ -235,6 +248,7 @@ async function sendRows(
   const left = await context.searchReaders.enter(reply.raw);
   const scope =
     wanted.positions === null ? await withSharedLines(selected, wanted, context.searches) : selected;
+  tellStoredUntil(reply, scope, wanted, context);
   using run = await SearchRun.begin(context.searches, scope, wanted);
   const { abortMs, lateMs } = DEADLINES.rows(wanted.timeoutMs, bounds);
   const inTime = within(abortMs, left);

@@ -19,6 +19,7 @@ import {
 import { isPrefix, type Permissions, selects } from '../../security/index.ts';
 import {
   type LoggerService,
+  type PartitionLog,
   ROUTED_PARTITIONS_MIN,
   type ServedTopic,
   takesRoutedLines,
@@ -336,4 +337,13 @@ export function stateOf({ topics }: Scope): string {
     for (const { offsets } of topic.partitions) commits += offsets.commit;
   }
   return `${tags} ${commits}`;
+}
+
+/** The log time before which all committed records of the scope were stored. */
+export function storedUntilMsOf({ topics, gap }: Scope, { cluster }: LoggerService): number {
+  const isKnown = ({ lastLogMs, offsets }: PartitionLog): boolean =>
+    Number.isFinite(lastLogMs) || offsets.commit === 0;
+  const areKnown = gap === null && topics.every(({ partitions }) => partitions.every(isKnown));
+  // The log's end may be uncommitted, so it is only the second choice.
+  return 1 + (areKnown ? newestMsIn(topics) : cluster.logEndMs);
 }

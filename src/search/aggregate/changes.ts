@@ -1,6 +1,8 @@
 // What changed since an earlier period. It counts records by *signature*: pattern, level, workload and cause. A signature is a text of
 // words as a pattern is, so `Patterns` counts them, joins their families and bounds their memory.
+
 import { SEARCH_PARAMETERS, type SearchChange, type SearchChanges } from '../../contract/search.ts';
+import { quoted } from '../../contract/search-terms.ts';
 import { memoized } from '../../lib/bounded-cache.ts';
 import { type Entry, readerOf } from '../fields/entry.ts';
 import { MASK } from '../fields/mask.ts';
@@ -11,7 +13,6 @@ import {
   type PatternReader,
   patternQueryOf,
   patternReaderOf,
-  quoted,
 } from '../filter/patterns.ts';
 import type { Aggregation, OutputOf, Range } from '../protocol/types.ts';
 import type { Records } from '../records/records.ts';

@@ -1,5 +1,6 @@
 // The pattern of a record, from the record itself or from the index, and the term that selects by it. A pattern is the masked message. That
 // of a request also has its status, which the mask would hide: `GET /cart/<_> 502`, or `request completed (502)`.
+import { quoted } from '../../contract/search-terms.ts';
 import { remembered } from '../../lib/bounded-cache.ts';
 import type { OpenBlock } from '../blocks/block.ts';
 import type { Column } from '../blocks/column.ts';
@@ -14,7 +15,6 @@ export const PATTERN_FIELD = '_pattern';
 /** In a term, this word stands for any word of a pattern. No pattern has it. */
 export const ANY_WORD = '<*>';
 
-export const quoted = (text: string): string => `"${text.replace(/["\\]/g, '\\$&')}"`;
 export const patternQueryOf = (pattern: string): string => `${PATTERN_FIELD}:${quoted(pattern)}`;
 
 /** Something that a pattern is made of. Of several values, the lowest counts: the index does not know their order. */

@@ -2,6 +2,7 @@
 // also paste lines that contain SQL or bars, so each rule asks for more than a keyword.
 
 import type { SearchHint } from '../../contract/search.ts';
+import { quoted } from '../../contract/search-terms.ts';
 import { textBeforeFilters } from './pasted.ts';
 
 const { raw } = String;
@@ -34,7 +35,7 @@ function termOf(label: string | null, operator: string, literal: string): string
   const source = text.replaceAll('/', raw`\/`);
   const value = operator.endsWith('~')
     ? `/${label === null ? source : `^(?:${source})$`}/`
-    : `${label === null ? '' : '='}"${text.replace(/["\\]/g, '\\$&')}"`;
+    : `${label === null ? '' : '='}${quoted(text)}`;
   return `${operator[0] === '!' ? 'NOT ' : ''}${field}${value}`;
 }
 

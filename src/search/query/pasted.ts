@@ -1,6 +1,8 @@
 // People paste a message into the search box. In `dial tcp db:5432: connect` the syntax sees fields, and in `init() failed` a mistake. So a
 // text that does not look like a query is also searched as it stands: besides what it means as a query, or instead of being refused.
+
 import { SOURCE_NAMES } from '../../contract/search.ts';
+import { quoted } from '../../contract/search-terms.ts';
 import { isSourceField } from '../fields/source.ts';
 import { hasSourcePairAmongText, isPartOfMessage } from './source-terms.ts';
 import { parseQuery, QUERY_MAX, type Syntax, type Term } from './syntax.ts';
@@ -170,5 +172,5 @@ export function pastedOf(query: string, parsed: Syntax | null): Syntax | null {
 export function quotedQueryOf(query: string): string | null {
   const text = textBeforeFilters(query, { onlyAfterAnd: true });
   if (!SPECIAL.test(text)) return null;
-  return query.replace(text, () => `"${text.replace(/["\\]/g, '\\$&')}"`);
+  return query.replace(text, () => quoted(text));
 }

@@ -1,4 +1,5 @@
 // Which lines form a context: those of one container if the source names it, or else those of a file, a stream, or a service on a host.
+import { quoted } from '../../contract/search-terms.ts';
 import { type Entry, ownReaderOf, readerOf } from '../fields/entry.ts';
 import type { Source } from '../fields/source.ts';
 import { SHIPPED_LABELS } from '../fields/wrappings.ts';
@@ -82,7 +83,7 @@ export function queryFor(key: ContextKey, read: KeyReader): WalkParts['query'] {
   const terms = key
     .filter(({ name, value }) => /^[a-z][\w.]{0,99}$/i.test(name) && value.length <= LOOKED_UP_CHARS_MAX)
     .slice(0, 8)
-    .map(({ name, value }) => `${name}:"${value.replace(/["\\]/g, '\\$&')}"`);
+    .map(({ name, value }) => `${name}:${quoted(value)}`);
   const { prefilter, filterBlock } = queryOf(terms.join(' AND '));
   const isSame = (other: ContextKey): boolean =>
     other.length === key.length &&
