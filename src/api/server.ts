@@ -34,6 +34,7 @@ import { lineErasureRoutes } from './routes/erase-lines.ts';
 import { erasureRoutes } from './routes/erasure.ts';
 import { groupRoutes } from './routes/groups.ts';
 import { operateRoutes } from './routes/operate.ts';
+import { permissionRoutes } from './routes/permissions.ts';
 import { readRoutes } from './routes/read.ts';
 import { probeRoutes, statusRoutes } from './routes/status.ts';
 import { topicRoutes } from './routes/topics.ts';
@@ -203,6 +204,7 @@ function routes(app: FastifyInstance, context: ApiContext): void {
   deleteRecordsRoutes(app, context);
   groupRoutes(app, context);
   statusRoutes(app, context);
+  permissionRoutes(app, context);
   operateRoutes(app, context);
   backupRoutes(app, context);
   erasureRoutes(app, context);

@@ -120,6 +120,9 @@ const CRITICAL_NODE = object({
 });
 export interface CriticalNode extends ValueOf<typeof CRITICAL_NODE> {}
 
+const VOLUME = object({ logger: text, sizeBytes: count, freeBytes: count });
+export interface Volume extends ValueOf<typeof VOLUME> {}
+
 export const STATUS = object(
   {
     id: text,
@@ -164,6 +167,11 @@ export const STATUS = object(
     },
     consul: object({ reachable: flag, address: textOrNull, session: textOrNull, error: textOrNull }),
     label: object({ enabled: flag, wanted: role, observed: textOrNull, inSync: flag, error: textOrNull }),
+    volumes: {
+      type: 'array',
+      items: VOLUME,
+      description: 'The file systems of this logger and of those connected to it. Omitted if none is known',
+    },
     bucket: BUCKET,
     outdatedIndexBlocks: {
       ...count,
@@ -181,9 +189,22 @@ export const STATUS = object(
       description: 'What needs an operator, on this logger and on those connected to it',
     },
   },
-  ['bucket', 'open', 'criticalNodes', 'risks', 'outdatedIndexBlocks'],
+  ['volumes', 'bucket', 'open', 'criticalNodes', 'risks', 'outdatedIndexBlocks'],
 );
 export interface Status extends ValueOf<typeof STATUS> {}
+
+export const PERMISSIONS = object(
+  {
+    read: { type: 'array', items: text, description: 'The existing topics that the caller may read' },
+    operate: { ...flag, description: 'Whether the caller may operate the whole cluster' },
+    partial: {
+      ...flag,
+      description: 'Kubernetes has not yet decided about some topics, so `read` may lack them',
+    },
+  },
+  ['partial'],
+);
+export interface CallerPermissions extends ValueOf<typeof PERMISSIONS> {}
 
 export const QUANTILES = object({
   count: positive,

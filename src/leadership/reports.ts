@@ -7,6 +7,7 @@ import {
   type LeaderFault,
   type LeadershipReason,
   type MemberStatus,
+  type Volume,
   type Warning,
 } from '../contract/index.ts';
 import {
@@ -40,6 +41,7 @@ interface Report {
   /** The sender's own. Left out if there are none, so the earlier ones become stale. */
   readonly warnings?: readonly Warning[];
   readonly capacity?: Capacity;
+  readonly volume?: Volume;
   readonly route?: RouteReport;
 }
 
@@ -70,6 +72,7 @@ const WARNINGS_MAX = 32;
 const WARNING: FieldsOf<Warning> = { code: text, logger: text, message: text, since: whole, runbook: text };
 const isWarnings = listOf(object(WARNING), WARNINGS_MAX) as Guard<readonly Warning[]>;
 const isCapacity = object({ logger: text, bytes: whole }) as Guard<Capacity>;
+const isVolume = object({ logger: text, sizeBytes: whole, freeBytes: whole }) as Guard<Volume>;
 const isTransfer = oneOf('transfer', 'shutdown', 'unfit') as Guard<TransferReason>;
 const isFault = oneOf(...LEADER_FAULTS) as Guard<LeaderFault>;
 
@@ -97,6 +100,8 @@ export class Reports {
   /** By the logger that sent them. */
   readonly #warnings = new Map<string, { readonly list: readonly Warning[]; readonly receivedMs: number }>();
   readonly #capacities = new Map<string, { readonly bytes: number; readonly receivedMs: number }>();
+  /** This logger's own too. */
+  readonly #volumes = new Map<string, { readonly volume: Volume; readonly receivedMs: number }>();
   readonly #routes = new Map<string, ReceivedRouteReport>();
 
   constructor(parts: ReportParts) {
@@ -151,6 +156,13 @@ export class Reports {
     return reported.sort((one, other) => other.bytes - one.bytes);
   }
 
+  /** What this logger and the others have measured lately. */
+  get volumes(): readonly Volume[] {
+    for (const [id, { receivedMs }] of this.#volumes)
+      if (this.#parts.nowMs() - receivedMs >= STALE_MS) this.#volumes.delete(id);
+    return Array.from(this.#volumes.values(), ({ volume }) => volume);
+  }
+
   /** What the other loggers have reported lately about the leader Service. */
   get routes(): readonly ReceivedRouteReport[] {
     for (const [id, { receivedMs }] of this.#routes)
@@ -177,16 +189,25 @@ export class Reports {
   }
 
   /** Call this every second. */
-  send(warnings: readonly Warning[] = [], capacityBytes?: number, route?: RouteReport): void {
+  send(
+    warnings: readonly Warning[] = [],
+    capacityBytes?: number,
+    route?: RouteReport,
+    space?: Omit<Volume, 'logger'>,
+  ): void {
     if (this.#replicated === null) return;
     const { id, transport, history } = this.#parts;
     const { role, members, state } = this.#replicated;
     const version = [history.version, ...state.links.keys()].join();
+    // A file system that does not report its size gives NaN.
+    const volume = { logger: id, ...space };
+    if (isVolume(volume)) this.#keepVolume(volume);
     const report: Report = {
       ...(role.kind === 'leader' && { view: { epoch: role.epoch, members } }),
       ...(version !== this.#sent && { leaderships: history.known }),
       ...(warnings.length > 0 && { warnings }),
       ...(capacityBytes !== undefined && { capacity: { logger: id, bytes: Math.max(0, capacityBytes) } }),
+      ...(isVolume(volume) && { volume }),
       ...(route && { route }),
     };
     this.#sent = version;
@@ -200,7 +221,7 @@ export class Reports {
   /** Ignores what it does not understand, which may come from a later version. */
   #receive(report: unknown): void {
     if (!isObject(report)) return;
-    const { view, leaderships, transfer, fault, warnings, capacity, route } = report;
+    const { view, leaderships, transfer, fault, warnings, capacity, volume, route } = report;
     if (isView(view)) this.#view = { ...view, receivedMs: this.#parts.nowMs() };
     this.#parts.history.learn(leadershipsIn(leaderships));
     if (isTransfer(transfer)) {
@@ -209,6 +230,7 @@ export class Reports {
     }
     if (isWarnings(warnings)) this.#keep(warnings);
     if (isCapacity(capacity)) this.#keepCapacity(capacity);
+    if (isVolume(volume)) this.#keepVolume(volume);
     if (isRouteReport(route)) this.#keepRoute(route);
   }
 
@@ -220,6 +242,14 @@ export class Reports {
   #keepCapacity({ logger, bytes }: Capacity): void {
     if (this.#capacities.size < MEMBERS_MAX || this.#capacities.has(logger))
       this.#capacities.set(logger, { bytes, receivedMs: this.#parts.nowMs() });
+  }
+
+  #keepVolume({ logger, sizeBytes, freeBytes }: Volume): void {
+    if (this.volumes.length < MEMBERS_MAX || this.#volumes.has(logger))
+      this.#volumes.set(logger, {
+        volume: { logger, sizeBytes, freeBytes },
+        receivedMs: this.#parts.nowMs(),
+      });
   }
 
   #keep(list: readonly Warning[]): void {

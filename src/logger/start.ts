@@ -325,6 +325,7 @@ function serviceOf(
     }),
     recent,
     members: () => reports.members,
+    volumes: () => reports.volumes,
     history,
     consul: () => election.reachable(),
     registerReadable: () => election.registerReadable,

@@ -11,6 +11,7 @@ import type { Cluster, LoggerContext } from './cluster.ts';
 import { agreedTopics } from './declared-topics.ts';
 import { releaseCheck, routeCheck, topicsCheck } from './health/checks.ts';
 import { checkHealth } from './health/index.ts';
+import { type FileSystem, fileSystemOf } from './metrics/gauges.ts';
 
 /** Starts the periodic work, and follows the members that the StatefulSet wants. */
 export function keepUp(
@@ -38,9 +39,11 @@ export function keepUp(
   everySecond(() => opened.log.saveMark(), logged('error', 'The recovery mark was not saved'), signal);
   // Measured on its own, so that a disk that hangs does not hold up the reports.
   let capacityBytes: number | undefined;
+  let space: FileSystem | undefined;
   everySecond(
     async () => {
       capacityBytes = await opened.log.measureCapacity();
+      space = await fileSystemOf(config.dataDir);
     },
     logged('error', 'Cannot measure the free disk space'),
     signal,
@@ -51,7 +54,7 @@ export function keepUp(
     async () => {
       limitToFollowers();
       routing.update(service.cluster.ready().ok);
-      reports.send(health.warnings, capacityBytes, routing.report());
+      reports.send(health.warnings, capacityBytes, routing.report(), space);
     },
     logged('error', 'Cannot send the status report to the other loggers'),
     signal,

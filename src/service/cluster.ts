@@ -8,6 +8,7 @@ import type {
   Risk,
   Stats,
   Status,
+  Volume,
   Warning,
 } from '../contract/index.ts';
 import { LoggerError } from '../errors.ts';
@@ -39,6 +40,7 @@ export interface ClusterParts extends Pick<TopicsParts, 'log' | 'replicated' | '
   readonly label: () => Status['label'];
   readonly damage: () => string | null;
   readonly warnings: () => readonly Warning[];
+  readonly volumes?: () => readonly Volume[];
   readonly bucket?: () => BucketStatus | null;
   readonly criticalNodes?: () => readonly CriticalNode[];
   readonly inspect?: Cluster['inspect'];
@@ -68,6 +70,7 @@ export class ClusterAccess implements Cluster {
     const members = this.#parts.members();
     const bucket = this.#parts.bucket?.();
     const criticalNodes = this.#parts.criticalNodes?.() ?? [];
+    const volumes = this.#parts.volumes?.() ?? [];
     const { role } = replicated;
     return {
       id,
@@ -85,6 +88,7 @@ export class ClusterAccess implements Cluster {
       consul: { ...consul(), session: replicated.session },
       label: label(),
       warnings: this.#parts.warnings(),
+      ...(volumes.length > 0 && { volumes }),
       ...(bucket && { bucket }),
       ...(criticalNodes.length > 0 && { criticalNodes }),
     };

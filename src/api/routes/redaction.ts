@@ -7,7 +7,10 @@ const HIDDEN = 'the details require permission to read all namespaces';
 export const redactedMembers = (members: readonly MemberStatus[]): MemberStatus[] =>
   members.map((member) => ({ ...member, end: member.end && 0 }));
 
-export const redactedStatus = ({ bucket: _, ...status }: Status, readsDefaultTopic: boolean): Status => ({
+export const redactedStatus = (
+  { bucket: _bucket, volumes: _volumes, ...status }: Status,
+  readsDefaultTopic: boolean,
+): Status => ({
   ...status,
   offsets: readsDefaultTopic ? status.offsets : { first: 0, commit: 0, end: 0 },
   damage: status.damage && HIDDEN,
