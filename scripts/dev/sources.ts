@@ -21,8 +21,6 @@ const SCAN_MS = 300;
 const FETCH_TIMEOUT_MS = 10_000;
 /** Editors write such files while the user types. */
 const TEMPORARY = /^[.#]|~$/;
-/** A logger reads the page's files for each request, but hashes the import map at its start. */
-const IMPORT_MAP = /"importmap">[^<]*/;
 
 /** Fills `volume/src` from the image, unless the volume has the edits of this image in this run of Skaffold. */
 export function prepareVolume(volume: string, imageSources: string, session: string): string {
@@ -83,12 +81,9 @@ export function writeSources(directory: string, files: Files): string[] {
     mkdirSync(dirname(join(directory, path)), { recursive: true });
     writeFileSync(join(directory, path), content, 'base64');
   }
-  return changed.filter(
-    (path) => !path.startsWith('page/') || importMapIn(before[path]) !== importMapIn(files[path]),
-  );
+  // A logger bundles the web UI again after an edit.
+  return changed.filter((path) => !path.startsWith('page/'));
 }
-
-const importMapIn = (content = ''): string | undefined => IMPORT_MAP.exec(atob(content))?.[0];
 
 const listFiles = (directory: string): string[] =>
   readdirSync(directory, { recursive: true, withFileTypes: true })

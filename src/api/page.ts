@@ -1,30 +1,18 @@
-// The status page: `/` and its files below /page/. They contain no data of this logger and need no token; the page reads its data from the
+// The web UI: `/` and its files below /page/. They contain no data of this logger and need no token; the web UI reads its data from the
 // API. File names have no hash, so browsers check each time whether their copy is current.
 
-import { createHash } from 'node:crypto';
-import { readFileSync } from 'node:fs';
-import { dirname } from 'node:path';
-import { fileURLToPath } from 'node:url';
-import files, { type FastifyStaticOptions } from '@fastify/static';
+import files from '@fastify/static';
 import type { FastifyInstance } from 'fastify';
 import type { Operation } from './openapi.ts';
+import { BUNDLE_TYPES, type BundleName, bundled, PAGE } from './page-bundle.ts';
 import { OPEN } from './request/rule.ts';
 
-const PAGE = fileURLToPath(new URL('../page/', import.meta.url));
-/** The import map in index.html puts these below /page/ too. */
-const DISPLAY = fileURLToPath(new URL('../display/', import.meta.url));
-/** The page's libraries come from their packages. The import map in index.html has their addresses. */
-const folderOf = (module: string): string => dirname(fileURLToPath(import.meta.resolve(module)));
-const CHARTS = folderOf('uplot/dist/uPlot.esm.js');
-const EVENT_PARSER = folderOf('eventsource-parser');
-
-/** Browsers take an import map only inline, so the policy names it by its hash. */
-const [, IMPORT_MAP = ''] = /"importmap">([^<]*)/.exec(readFileSync(`${PAGE}index.html`, 'utf8')) ?? [];
-
-/** Everything must come from this logger: no other inline script, no inline style, no other origin, no embedding in a frame. */
+/** Everything must come from this logger: no inline script or style, no other origin, no embedding in a frame, no text as markup. */
 const CONTENT_POLICY = [
   "default-src 'none'",
-  `script-src 'self' 'sha256-${createHash('sha256').update(IMPORT_MAP).digest('base64')}'`,
+  "script-src 'self'",
+  "require-trusted-types-for 'script'",
+  "trusted-types 'none'",
   "style-src 'self'",
   "connect-src 'self'",
   "img-src 'self'",
@@ -32,8 +20,6 @@ const CONTENT_POLICY = [
   "form-action 'none'",
   "frame-ancestors 'none'",
 ].join('; ');
-
-const FILES = /^\/(?:[a-z-]+\.(?:css|js|svg)|uPlot\.(?:esm\.js|min\.css))$/;
 
 const HEADERS = {
   'content-security-policy': CONTENT_POLICY,
@@ -45,13 +31,6 @@ const HEADERS = {
   'permissions-policy': 'camera=(), microphone=(), geolocation=()',
 };
 
-const SERVING = {
-  dotfiles: 'ignore',
-  index: false,
-  cacheControl: false,
-  setHeaders: (reply) => void reply.header('cache-control', 'no-cache'),
-} satisfies Partial<FastifyStaticOptions>;
-
 export function pageRoutes(app: FastifyInstance): void {
   // In a separate context, since the page at /docs uses the same plugin for its files.
   app.register(async (page) => {
@@ -59,22 +38,23 @@ export function pageRoutes(app: FastifyInstance): void {
       reply.headers(HEADERS);
     });
     await page.register(files, {
-      ...SERVING,
-      root: [PAGE, CHARTS],
+      root: PAGE,
       prefix: '/page/',
+      index: false,
+      cacheControl: false,
+      setHeaders: (reply) => void reply.header('cache-control', 'no-cache'),
       // The page itself is served at `/` only.
-      allowedPath: (path, _root, { routeOptions }) => FILES.test(path) || routeOptions.url === '/',
+      allowedPath: (path, _root, { routeOptions }) => path === '/icon.svg' || routeOptions.url === '/',
     });
-    for (const [folder, root] of Object.entries({ display: DISPLAY, 'eventsource-parser': EVENT_PARSER }))
-      await page.register(files, {
-        ...SERVING,
-        root,
-        prefix: `/page/${folder}/`,
-        allowedPath: (path) => /^\/[a-z-]+\.js$/.test(path),
-        decorateReply: false,
+    for (const [name, type] of Object.entries(BUNDLE_TYPES))
+      page.get(`/page/${name}`, async (request, reply) => {
+        const { text, etag } = await bundled(name as BundleName);
+        reply.headers({ etag, 'cache-control': 'no-cache', 'content-type': `${type}; charset=utf-8` });
+        // A proxy that compresses a response makes its tag weak.
+        return request.headers['if-none-match']?.includes(etag) ? reply.code(304).send() : reply.send(text);
       });
     page.get('/', { config: { operation: HOME } }, async (_request, reply) => {
-      await reply.sendFile('index.html', PAGE);
+      await reply.sendFile('index.html');
       return reply;
     });
   });
@@ -82,7 +62,7 @@ export function pageRoutes(app: FastifyInstance): void {
 
 const HOME: Operation = {
   operationId: 'home',
-  summary: 'The status page',
+  summary: 'The web UI',
   tags: ['platform'],
   rule: OPEN,
   responses: {

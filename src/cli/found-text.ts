@@ -12,7 +12,7 @@ import {
   withErasures,
   withoutColours,
   writtenName,
-} from '../display/line.js';
+} from '../display/line.ts';
 import { oneLine, type TextOrBytes } from '../lib/text.ts';
 import { quantityText } from './numbers.ts';
 import { jsonLine } from './output.ts';

@@ -2,7 +2,7 @@
 
 import { styleText } from 'node:util';
 import type { FoundRecord, ReadRecord } from '../client/index.ts';
-import { fieldsNamed } from '../display/line.js';
+import { fieldsNamed } from '../display/line.ts';
 import { oneLine, type TextOrBytes } from '../lib/text.ts';
 import { jsonLine } from './output.ts';
 

@@ -1,5 +1,5 @@
 // Sizes and ages in settings, as people write them. The chart's templates/_units.tpl reads the same forms.
-import { parseDurationMs } from './duration.ts';
+import { parseDurationMs, UNITS_MS } from './duration.ts';
 
 const WHOLE = /^\d+$/;
 /** No `m`: to Kubernetes, 500m is half a byte. */
@@ -39,4 +39,20 @@ export function withoutUnit(name: string, value: string): string {
       ? bytesOf(value)
       : null;
   return number === null ? value : String(number);
+}
+
+const BINARY_UNITS = [...'TGMK'].map((prefix) => [`${prefix}iB`, bytesPer(prefix, true)] as const);
+const DECIMAL_UNITS = [...'TGMk'].map((prefix) => [`${prefix}B`, bytesPer(prefix, false)] as const);
+const TIME_UNITS = (['d', 'h', 'm', 's', 'ms'] as const).map((unit) => [unit, UNITS_MS[unit]] as const);
+const SIZE_UNITS = [...BINARY_UNITS, ...DECIMAL_UNITS].sort(([, one], [, other]) => other - one);
+
+/** The opposite of `withoutUnit`. A value that is no round number of any unit is rounded, and begins with `~`. */
+export function withUnit(name: string, value: string): string {
+  const all = name.endsWith('.ms') ? TIME_UNITS : name.endsWith('.bytes') ? SIZE_UNITS : [];
+  const number = Number(value);
+  const units = WHOLE.test(value) ? all.filter(([, size]) => size <= number) : [];
+  const round = units.find(([, size]) => (10 * number) % size === 0 && number / size < 10_000);
+  if (round !== undefined) return `${number / round[1]}${round[0]}`;
+  const [unit, size] = units[0] ?? [];
+  return size === undefined ? value : `~${Number((number / size).toPrecision(3))}${unit}`;
 }

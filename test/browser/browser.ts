@@ -86,7 +86,9 @@ export async function search(page: Page, query: string): Promise<void> {
 }
 
 export async function download(page: Page, format: string): Promise<string> {
-  const [file] = await Promise.all([page.waitForEvent('download'), press(page, `Download ${format}`)]);
+  await press(page, 'Download');
+  const choice = page.locator('#downloads').getByRole('button', { name: new RegExp(`^${format} `, 'i') });
+  const [file] = await Promise.all([page.waitForEvent('download'), choice.click()]);
   return readFile(await file.path(), 'utf8');
 }
 

@@ -74,24 +74,30 @@ describe('what changed, on the page', () => {
     return suite.open(t, `${api}/?topic=pods&${address}`, options, '#levels b');
   }
 
+  function openTrouble(t: TestContext, address: string, options: BrowserContextOptions = {}): Promise<Page> {
+    return suite.open(t, `${api}/?topic=pods&${address}#trouble`, options, '#trouble-view[aria-busy=false]');
+  }
+
   it('names the workloads and causes of ten real failures on one screen', async (t) => {
     await sendDepotLogs(api, Date.now(), 'recorded');
-    const page = await open(t, 'topic=recorded&q=namespace:="depot"', {
+    const page = await openTrouble(t, 'topic=recorded&q=namespace:="depot"', {
       viewport: { width: 1280, height: 800 },
     });
     await page.locator('#trouble li').first().waitFor();
-    await press(page, 'Show all');
     for (const { name, cause } of FAILURES) {
       const text = await page.locator('#trouble li', { hasText: `depot/${name}` }).innerText();
       assert.match(text, cause, name);
     }
     assert.equal(await page.locator('#trouble li').count(), FAILURES.length);
-    assert.ok(await page.locator('#trouble').evaluate((list) => list.scrollHeight <= list.clientHeight));
+    assert.ok(await page.locator('#trouble-view').evaluate((list) => list.scrollHeight <= list.clientHeight));
     await assertAccessible(page);
   });
 
   it('names each workload in trouble with its cause, the most urgent first, and leads to its lines', async (t) => {
     const page = await open(t, 'q=namespace:broken');
+    await has(page, '#trouble-line :is(a, bdi)', ['4 workloads in trouble', 'broken/resizer']);
+    await has(page, '#marks span', ['crash', 'rollout']);
+    await page.getByRole('link', { name: '4 workloads in trouble' }).click();
     await has(page, '#trouble-title', ['4 workloads in trouble']);
     await has(page, '#trouble .name', ['broken/resizer', 'broken/cart', 'broken/mailer', 'broken/script']);
     await has(page, '#trouble .urgency', ['critical', 'warning', 'warning', 'no alert']);
@@ -116,11 +122,14 @@ describe('what changed, on the page', () => {
       await page.locator('#log-query').inputValue(),
       'namespace:="broken" AND workload:="cart" AND level:>=error',
     );
-    await has(page, '#trouble li', []);
+    await has(page, '#trouble li, #trouble-line', []);
+    await page.getByRole('link', { name: 'Trouble', exact: true }).click();
+    await page.getByText('This list ignores the query').waitFor();
+    await page.locator('#trouble').getByText('broken/resizer').waitFor();
   });
 
   it('widens the range for a row whose cause is older', async (t) => {
-    const page = await open(t, 'q=namespace:broken');
+    const page = await openTrouble(t, 'q=namespace:broken');
     await press(page, 'Show the lines of broken/mailer');
     await has(page, '#levels b', ['16 matches']);
   });
@@ -130,9 +139,9 @@ describe('what changed, on the page', () => {
     const mark = page.locator('#histogram [data-marks=rollout]');
     await mark.hover();
     await page.locator('#histogram-reading').getByText('rollout of web').waitFor();
-    await has(page, '#trouble li, [data-marks~=crash]', []);
-    await has(page, '#trouble-title', ['No trouble found']);
-    await page.locator('#trouble-note').getByText('Checked 1 workload in 1 namespace').waitFor();
+    await has(page, '#trouble-line bdi, [data-marks~=crash]', []);
+    await has(page, '#trouble-line a, #marks span', ['No trouble found', 'rollout']);
+    await page.locator('#trouble-line').getByText('Checked 1 workload in 1 namespace').waitFor();
     await search(page, 'namespace:healthy starting');
     await has(page, '#levels b', ['1 match']);
     assert.equal(await mark.count(), 1);
@@ -156,7 +165,7 @@ describe('what changed, on the page', () => {
   });
 
   it('folds workloads with the same cause into the row of their database', async (t) => {
-    const page = await open(t, 'q=served');
+    const page = await openTrouble(t, 'q=served');
     await page.route('**/search/trouble?*', async (route) => {
       const json = await (await route.fetch()).json();
       const [first] = json.trouble;
@@ -172,8 +181,33 @@ describe('what changed, on the page', () => {
     await has(page, '#trouble .name', ['broken/mysql', 'broken/resizer']);
   });
 
+  it('keeps the order of rows of equal urgency when the list is renewed', async (t) => {
+    const page = await openTrouble(t, 'q=namespace:broken');
+    await page.clock.install();
+    await page.reload();
+    await has(page, '#trouble .name', ['broken/resizer', 'broken/cart', 'broken/mailer', 'broken/script']);
+    await page.route('**/search/trouble?*', async (route) => {
+      const json = await (await route.fetch()).json();
+      const [resizer, cart, mailer, script] = json.trouble;
+      json.trouble = [
+        { ...script, urgency: 'critical' },
+        { ...cart, workload: 'fresh', cause: 'other' },
+        mailer,
+        cart,
+        { ...resizer, urgency: 'none' },
+      ];
+      await route.fulfill({ json });
+    });
+    await page.clock.fastForward(30_000);
+    await has(
+      page,
+      '#trouble .name',
+      ['script', 'cart', 'mailer', 'fresh', 'resizer'].map((name) => `broken/${name}`),
+    );
+  });
+
   it('says that a row shows the last known state', async (t) => {
-    const page = await open(t, 'q=served&zone=utc');
+    const page = await openTrouble(t, 'q=served&zone=utc');
     await page.route('**/search/trouble?*', async (route) => {
       const json = await (await route.fetch()).json();
       json.trouble[0].silentSince = Date.UTC(2026, 0, 2, 12, 4);
@@ -186,7 +220,7 @@ describe('what changed, on the page', () => {
   });
 
   it('says that a partial row may have begun earlier', async (t) => {
-    const page = await open(t, 'q=served&zone=utc');
+    const page = await openTrouble(t, 'q=served&zone=utc');
     await page.route('**/search/trouble?*', async (route) => {
       const json = await (await route.fetch()).json();
       Object.assign(json.trouble[0], { partial: true, orEarlier: false });
@@ -197,7 +231,7 @@ describe('what changed, on the page', () => {
   });
 
   it('does not look healthy when the answer is incomplete or fails', async (t) => {
-    const page = await open(t, 'q=served');
+    const page = await openTrouble(t, 'q=served');
     await page.route('**/search/trouble?*', async (route) => {
       await route.continue({ url: route.request().url().replace('timeout=20s', 'timeout=0') });
     });
@@ -209,5 +243,7 @@ describe('what changed, on the page', () => {
     );
     await search(page, '');
     await has(page, '#trouble-title, #trouble-note', ['Trouble is unknown', 'busy']);
+    await page.getByRole('link', { name: 'Logs' }).click();
+    await has(page, '#trouble-line :is(a, .warn)', ['Trouble is unknown', 'busy']);
   });
 });

@@ -1,4 +1,4 @@
-// Tests the Logs view in a laptop's window, with the demo's logs: the list of trouble must leave room for readable lines.
+// Tests the Logs view in a laptop's window, with the demo's logs: the controls must leave room for readable lines.
 import assert from 'node:assert/strict';
 import { before, describe, it, type TestContext } from 'node:test';
 import type { Page } from 'playwright-core';
@@ -64,45 +64,36 @@ describe('the Logs view on a laptop', () => {
       await sendLines(api, topic, lines);
   });
 
-  function open(t: TestContext, address = 'topic=pods', shown = '#trouble li'): Promise<Page> {
+  function open(
+    t: TestContext,
+    address = 'topic=pods',
+    shown = '#trouble-line[aria-busy=false]',
+  ): Promise<Page> {
     return suite.open(t, `${api}/?${address}`, { viewport: { width: 1366, height: 680 } }, shown);
   }
   const openMixed = (t: TestContext, query: string) =>
     open(t, `topic=mixed&since=all&q=${query}`, '#log .row');
 
-  /** On a busy machine the logger's list may run out of time, so the test decides which note it has. */
-  async function openList(t: TestContext, complete: boolean): Promise<Page> {
-    const page = await open(t, 'topic=mixed&since=all&q=lease', '#log .row');
-    await page.route('**/search/trouble?*', async (route) => {
-      const json = await (await route.fetch()).json();
-      const checked = json.complete ? `${json.checked} Rows and causes may be missing.` : json.checked;
-      await route.fulfill({ json: { ...json, checked: complete ? json.checked : checked, complete } });
-    });
-    await page.goto(`${api}/?topic=pods`);
-    // A cold logger's first list may have no row at all. The page renews it.
+  /** A cold logger's first list may have no row at all. The page renews it. */
+  async function openTrouble(t: TestContext, address = 'topic=pods'): Promise<Page> {
+    const page = await open(t, `${address}#trouble`, '#trouble-view');
     await page.locator('#trouble li').first().waitFor({ timeout: 120_000 });
-    await page.locator('#log .row').nth(12).waitFor({ state: 'attached' });
     return page;
   }
 
-  it('shows four rows of trouble and twelve lines, and remembers that the list is folded', async (t) => {
-    const page = await openList(t, true);
-    assert.equal(await inSight(page, '#trouble li'), 4);
-    assert.ok((await inSight(page, '#log .line')) >= 12);
+  it('names the critical workloads in one line, above seventeen lines', async (t) => {
+    const page = await openTrouble(t);
+    const critical = await page.locator('#trouble .error-level .name').allTextContents();
+    await page.getByRole('link', { name: 'Logs' }).click();
+    await page.locator('#log .row').nth(17).waitFor({ state: 'attached' });
+    assert.ok(critical.length > 0);
+    assert.deepEqual(
+      (await page.locator('#trouble-line bdi').textContent()).split(', ').sort(),
+      critical.sort(),
+    );
+    assert.ok((await inSight(page, '#log .line')) >= 17);
     await page.locator('#log-range').selectOption('custom');
-    assert.ok((await inSight(page, '#log .line')) >= 12, 'below the fields for the times');
-    await page.locator('#trouble-title').click();
-    await page.reload();
-    await page.getByRole('button', { name: /in trouble/, expanded: false }).waitFor();
-    assert.equal(await page.locator('#trouble').isVisible(), false);
-    await page.unrouteAll({ behavior: 'wait' });
-  });
-
-  it('takes the room for the note on an incomplete list from its rows, and not from the lines', async (t) => {
-    const page = await openList(t, false);
-    assert.equal(await inSight(page, '#trouble li'), 3);
-    assert.ok((await inSight(page, '#log .line')) >= 12);
-    await page.unrouteAll({ behavior: 'wait' });
+    assert.ok((await inSight(page, '#log .line')) >= 16, 'below the fields for the times');
   });
 
   const openSpring = (t: TestContext, more = '') => open(t, `topic=spring&since=all${more}`, '#levels b');
@@ -111,11 +102,10 @@ describe('the Logs view on a laptop', () => {
 
   it("shows 12 of Spring's records, 20 with all folded, and remembers the choices on another port", async (t) => {
     const page = await openSpring(t, '&until=2026-01-03');
-    await page.locator('#trouble[aria-busy=false]').waitFor({ state: 'attached' });
+    await page.locator('#trouble-line[aria-busy=false]').waitFor({ state: 'attached' });
     assert.ok((await inSight(page, '#log .line')) >= 12);
     assert.match(await page.locator('#log .message').first().innerText(), /^Order 29 gave up/);
     for (const name of ['Filters', 'Chart']) await pressKey(page, name);
-    if (await page.locator('#trouble-title').isVisible()) await page.locator('#trouble-title').press('Enter');
     assert.ok((await inSight(page, '#log .line')) >= 20);
     await assertAccessible(page);
     await pressKey(page, 'Wrap');
@@ -270,26 +260,28 @@ describe('the Logs view on a laptop', () => {
     const top = async () => (await page.locator('#results').boundingBox())?.y;
     for (const query of ['', 'workload:=pricing', 'namespace:=ops']) {
       await search(page, query);
-      await page.locator('#trouble[aria-busy=false]').waitFor({ state: 'attached' });
+      await page.locator('#trouble-line[aria-busy=false]').waitFor({ state: 'attached' });
       const loaded = await top();
       const { promise, resolve } = Promise.withResolvers<void>();
       await page.route('**/search/trouble?*', (route) => promise.then(() => route.continue()), { times: 1 });
       await page.reload();
       await page.locator('#log .row').first().waitFor();
-      await has(page, '#trouble-title', ['Checking the workloads…']);
+      await has(page, '#trouble-line a', ['Checking the workloads…']);
       assert.equal(await top(), loaded, query);
       resolve();
-      await page.locator('#trouble[aria-busy=false]').waitFor({ state: 'attached' });
+      await page.locator('#trouble-line[aria-busy=false]').waitFor({ state: 'attached' });
     }
   });
 
   it('hides a known row in this browser only, also on another port, and counts it', async (t) => {
-    const page = await open(t);
+    const page = await openTrouble(t);
     const row = '#trouble .name:text-is("depot/pricing")';
     await press(page, 'Hide depot/pricing');
-    assert.equal(await page.locator('#trouble :focus').textContent(), 'Hide');
-    await has(await open(t), row, ['depot/pricing']);
+    await has(page, '#trouble :focus', ['Hide']);
+    await has(await openTrouble(t), row, ['depot/pricing']);
     await page.goto(`${otherApi}/?topic=pods`);
+    await has(page, '#trouble-line .quiet:not(.note)', ['1 hidden']);
+    await page.locator('#trouble-line a').click();
     await has(page, '#trouble-hidden:visible', ['1 hidden']);
     await has(page, row, []);
     await press(page, '1 hidden');
@@ -299,7 +291,7 @@ describe('the Logs view on a laptop', () => {
   });
 
   it('shows a hidden workload again when it has another kind of trouble', async (t) => {
-    const page = await open(t, 'topic=pods&q=workload:=pricing');
+    const page = await openTrouble(t, 'topic=pods&q=workload:=pricing');
     await press(page, 'Hide depot/pricing');
     await has(page, '#trouble-title, #trouble-hidden, #trouble li', ['1 workload in trouble', '1 hidden']);
     await page.route('**/search/trouble?*', async (route) => {

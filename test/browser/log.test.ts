@@ -323,7 +323,7 @@ describe('the log on the status page', () => {
     assert.equal(await page.locator('#log-empty').isVisible(), false);
     await page.getByRole('link', { name: 'Topics' }).click();
     const row = page.locator('#topics tr', { hasText: '0: empty at 0 · 1: 0–1' });
-    await row.getByText('retention.ms=86400000').waitFor();
+    await row.getByText('retention.ms=1d').waitFor();
     await producer.client.setGroupOffset('mail', 'orders', 1, { partition: 1 });
     await page.getByText('orders: 1 (partition 1: 1, partition 0: 0)').waitFor();
     await page.getByRole('link', { name: 'Logs' }).click();

@@ -1,4 +1,4 @@
-// npm run screenshots: takes the picture of the Logs view for the documentation (docs/how-to/images) from loggers that it starts.
+// npm run screenshots: takes the pictures of the views Logs and Trouble for the documentation (docs/how-to/images) from loggers that it starts.
 //   -- --url URL   takes one picture of a running cluster instead, and changes nothing there: cluster.png if the URL ends with #cluster,
 //                  otherwise status-page.png. DLOG_TOKEN is its token, if it needs one.
 //   -- DIRECTORY   writes there. Without --url, it adds more formats, states and sizes for a review.
@@ -51,10 +51,13 @@ async function take(
     await page.locator('#token-value').fill(process.env.DLOG_TOKEN ?? '');
     await page.keyboard.press('Enter');
   }
-  await page.locator('#levels b:visible, .uplot:visible, #topics-rows tr:visible').first().waitFor();
+  await page
+    .locator('#levels b:visible, #trouble-view, .uplot:visible, #topics-rows tr:visible')
+    .first()
+    .waitFor();
   if ((await page.locator('#log .row').count()) > 0)
     await page.locator('#line-fields summary').first().waitFor({ state: 'attached' });
-  await page.locator('#trouble[aria-busy=true]').waitFor({ state: 'detached' });
+  await page.locator('[aria-busy=true]').waitFor({ state: 'detached' });
   await sleep(SETTLE_MS);
   await page.locator('#log-progress').waitFor({ state: 'hidden' });
   const path = join(directory, `${name}.png`);
@@ -94,6 +97,7 @@ async function takeOwn(browser: Browser): Promise<void> {
   const startMs = Date.now();
   await sendPodLogs(api, [...(await demoLogsOf(startMs))(startMs)]);
   await take(browser, 'status-page', `${api}/?topic=pods&since=15m&q=namespace:="depot"`);
+  await take(browser, 'trouble', `${api}/?topic=pods&since=15m#trouble`);
   if (given === undefined) return;
   await sleep(WARM_MS);
   await changeLeaders(loggers, leader);
@@ -107,6 +111,7 @@ async function takeOwn(browser: Browser): Promise<void> {
     access: '?topic=nginx&q=checkout',
     statistics: '?topic=shop&show=statistics&stat=p95&field=duration&by=service',
     context: '?topic=orders#topic=orders&offset=154&context',
+    trouble: '?topic=pods#trouble',
     topics: '#topics',
   };
   for (const [name, address] of Object.entries(views))

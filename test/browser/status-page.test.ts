@@ -334,7 +334,12 @@ describe('the status page', () => {
       for (const width of [360, 1600]) {
         const viewport = { width, height: 900 };
         const { page, errors } = await openPage(browser(), leader.api, { colorScheme, viewport });
-        const views = { Logs: '#line-fields summary', Topics: '#topics-rows tr', Cluster: '.uplot' };
+        const views = {
+          Logs: '#line-fields summary',
+          Trouble: '#trouble-view[aria-busy=false]',
+          Topics: '#topics-rows tr',
+          Cluster: '.uplot',
+        };
         for (const [name, content] of Object.entries(views)) {
           await page.getByRole('link', { name, exact: true }).click();
           await page.locator(content).first().waitFor({ state: 'attached' });

@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Page } from 'playwright-core';
 import { collectedRequest } from '../support/ingest.ts';
 import { lineAt, podOf } from '../support/shop-pods.ts';
-import { assertAccessible, download, has, press, queryOf, search, shows } from './browser.ts';
+import { assertAccessible, download, has, overflowing, press, queryOf, search, shows } from './browser.ts';
 import { browserSuite, sendLines } from './suite.ts';
 
 const HOUR_MS = 3_600_000;
@@ -131,6 +131,66 @@ describe('what the Logs view says is true', () => {
     await has(page, CELLS, ['2', '1', '50%']);
   });
 
+  it('shows the share of each service, whatever it calls its status, and leaves the query alone', async (t) => {
+    const [web, pay] = [
+      ['status=200', 'status=200'],
+      ['statusCode=200', 'statusCode=503'],
+    ];
+    await send('named', [
+      ...web.map((text) => `service=web ${text}`),
+      ...pay.map((text) => `service=pay ${text}`),
+      'service=job msg=done',
+    ]);
+    const page = await open(t, '?topic=named&show=statistics&by=service');
+    await page.locator('#line-fields summary', { hasText: 'statusCode' }).waitFor();
+    await page.locator('#chart-stat').selectOption('share');
+    await has(page, CELLS, ['pay', '2', '1', '50%', 'web', '2', '0', '0%']);
+    const among = 'status:>=100 OR statusCode:>=100';
+    await has(page, '#levels b, #statistics-note', [
+      `4 matches with ${among}`,
+      `Only the lines that match ${among} are counted.`,
+    ]);
+    assert.deepEqual([await queryOf(page).inputValue(), await page.locator('#log .row').count()], ['', 5]);
+    await page.locator('#chart-stat').selectOption('count');
+    await has(page, CELLS, ['pay', '2', 'web', '2', 'job', '1']);
+    assert.doesNotMatch(page.url(), /status/);
+  });
+
+  it('saves each pattern once, and nothing for an invalid query', async (t) => {
+    const lines = (ago: number, msg: string) =>
+      Array.from({ length: 30 }, (_, at) => line(Date.now() - ago - at, msg, { level: 'error' }));
+    await send('changed', [
+      ...lines(1.5 * HOUR_MS, 'usual'),
+      ...lines(60_000, 'usual'),
+      ...lines(60_000, 'novel'),
+    ]);
+    const page = await open(t, '?topic=changed&show=patterns');
+    await has(page, '#patterns .pattern', ['novel', 'novel', 'usual']);
+    const [, ...rows] = (await download(page, 'CSV')).trimEnd().split('\r\n');
+    assert.deepEqual(
+      rows.map((row) => row.split(',', 4).join()),
+      ['"novel",30,0,"new"', '"usual",30,,'],
+    );
+    await search(page, 'level:error )');
+    for (const tab of ['Patterns', 'Statistics', 'Lines']) {
+      await press(page, tab);
+      await page.locator('#download:disabled').waitFor();
+    }
+  });
+
+  it('wraps a long name of a topic, and keeps the other columns readable', async (t) => {
+    const body = JSON.stringify({ settings: { 'retention.bytes': '134217728' } });
+    await fetch(`${api}/api/v1/topics/${'x'.repeat(240)}`, {
+      method: 'PUT',
+      headers: { 'content-type': 'application/json' },
+      body,
+    });
+    const page = await suite.open(t, `${api}/#topics`, {}, '#topics-rows tr');
+    const setting = page.getByText('retention.bytes=128MiB');
+    assert.ok((await setting.boundingBox()).height < 25);
+    assert.deepEqual(await overflowing(page), []);
+  });
+
   it('leads from Bob only to Bob, and from bob only to bob', async (t) => {
     const users = ['Bob', 'bob', 'bob', 'ann', 'A "b" (c/d)', 'a "B" (c/d)'];
     await send(
@@ -185,7 +245,7 @@ describe('what the Logs view says is true', () => {
     await reset();
 
     await queryOf(page).fill('user:bo');
-    await page.locator('#log-suggestions li', { hasText: /Bob/ }).click();
+    await page.locator('#log-suggestions [role=option]', { hasText: /Bob/ }).click();
     await page.keyboard.press('Enter');
     await shows(page, 'line 0');
 

@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { before, describe, it, type TestContext } from 'node:test';
 import type { Page } from 'playwright-core';
 import { Producer } from '../../src/client/index.ts';
+import { addressOf } from '../../src/page/view.ts';
 import type { LoggerProcess } from '../support/logger-process.ts';
 import { Loggers } from '../support/loggers.ts';
 import { assertAccessible, has, press, queryOf, search } from './browser.ts';
@@ -56,10 +57,7 @@ describe('what the page says about its state', () => {
       ['absent', 0, 'there is no topic "absent" on this logger'],
       ['orders', 1, 'orders has no partition 1 on this logger'],
     ] as const) {
-      const place = JSON.stringify({ topic, partition, offset: 0 });
-      await page.evaluate(
-        `import('./page/view.js').then((view) => (location.hash = view.addressOf(${place})))`,
-      );
+      await page.evaluate(`location.hash = '${addressOf({ topic, partition, offset: 0 })}'`);
       await has(page, '#record-error', [text]);
     }
   });
@@ -93,11 +91,11 @@ describe('what the page says about its state', () => {
       ['user:"say \\"h|i\\" now" paid', 'user:="say \\"hi\\" now" paid'],
     ] as const) {
       await type(typed);
-      await page.locator('#log-suggestions li', { hasText: 'user:=' }).click();
+      await page.locator('#log-suggestions [role=option]', { hasText: 'user:=' }).click();
       assert.equal(await queryOf(page).inputValue(), completed, typed);
     }
     await type('"the use|"');
-    assert.equal(await page.locator('#log-suggestions li').count(), 0);
+    assert.equal(await page.locator('#log-suggestions [role=option]').count(), 0);
     await type('"the" use|');
     await has(page, '#log-suggestions bdi', ['user:']);
   });
@@ -191,8 +189,8 @@ describe('what the page says about its state', () => {
   /** Gives the next requests for the status a 401, and waits until the page has its status again. */
   async function rejectStatus(page: Page, times: number, json: object): Promise<void> {
     await page.route('**/api/v1/status', (route) => route.fulfill({ status: 401, json }), { times });
-    await page.locator('body.old').waitFor({ state: 'attached' });
-    await page.locator('body:not(.old)').waitFor({ state: 'attached' });
+    await page.locator('#app.old').waitFor({ state: 'attached' });
+    await page.locator('#app:not(.old)').waitFor({ state: 'attached' });
   }
 
   it('keeps the token and the link if rejections of the token do not last', async (t) => {
@@ -215,7 +213,7 @@ describe('what the page says about its state', () => {
   it('signs out when the token is removed, but not when another logger rejects it', async (t) => {
     const { page, searchAs, revoke } = await openGuarded(t);
     await searchAs(READER);
-    await page.route('**/api/v1/groups?*', (route) => route.fulfill({ status: 401, json: {} }), { times: 1 });
+    await page.route('**/api/v1/topics', (route) => route.fulfill({ status: 401, json: {} }), { times: 1 });
     await page.locator('#token[open]').waitFor();
     for (let round = 0; round < 2; round += 1) await page.waitForResponse('**/api/v1/status');
     assert.equal(await page.locator('#log .row').count(), 1);
@@ -253,9 +251,11 @@ describe('what the page says about its state', () => {
 
     // Another logger wins the epoch.
     await loggers.inSync();
-    await page.evaluate(
-      `import('./page/leadership.js').then((part) => part.watchTransfer({ to: '${leader.id}', epoch: ${epoch + 2} }))`,
-    );
+    await page.goto(`${target.api}/#cluster`);
+    const lost = { to: leader.id, epoch: epoch + 2 };
+    await page.route('**/leader/transfer', (route) => route.fulfill({ status: 202, json: lost }));
+    await press(page, 'Transfer leadership…');
+    await press(page, 'Transfer now');
     await producer.client.transfer({ to: other.id });
     await state
       .getByText(`${leader.id} did not complete: ${other.id} leads in epoch ${epoch + 2}.`)

@@ -11,7 +11,7 @@ import { after, before, describe } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { findAlertmanager } from '../../scripts/tools/index.ts';
 import { PATIENCE_MS } from '../../src/contract/pod-states.ts';
-import { viewIn } from '../../src/page/view.js';
+import { viewIn } from '../../src/page/view.ts';
 import { Lab } from '../faults/lab.ts';
 import { uncordon } from '../faults/nemesis/drains.ts';
 import { SLACK_CONFIG, startAlertmanager } from '../support/alertmanager.ts';

@@ -24,10 +24,9 @@ const PACK_TIMEOUT_MS = 300_000;
 const OLD_NODE = '20.20.2';
 const ASSETS = [
   '/',
-  '/page/main.js',
-  '/page/uPlot.esm.js',
-  '/page/uPlot.min.css',
-  '/page/eventsource-parser/parse.js',
+  '/page/bundle.js',
+  '/page/bundle.css',
+  '/page/icon.svg',
   '/docs/static/swagger-ui-bundle.js',
 ];
 const APPLICATION = `import { type Acknowledgement, Producer } from 'distributed-logger';

@@ -8,7 +8,7 @@ import { parse } from 'yaml';
 import { findAlertmanager } from '../../scripts/tools/index.ts';
 import { ROUNDS } from '../../src/alerts/ledger.ts';
 import { LoggerError } from '../../src/errors.ts';
-import { viewIn } from '../../src/page/view.js';
+import { viewIn } from '../../src/page/view.ts';
 import { Searches } from '../../src/search/index.ts';
 import { freePorts } from '../../src/stack/ports.ts';
 import { startSender, startStore } from '../support/alert-sender.ts';

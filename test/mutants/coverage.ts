@@ -11,7 +11,7 @@ const rebuild = unit('search/full-volume');
 
 export const COVERAGE_MUTANTS = mutantsOf({
   'a count that gets no further never ends': [
-    'src/display/continued.js',
+    'src/display/continued.ts',
     ' || setbacks > SETBACKS_MAX',
     '',
     unit('display/continued'),

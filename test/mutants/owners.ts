@@ -209,14 +209,14 @@ export const OWNER_MUTANTS = {
     'pod.metadata?.uid',
     'run.name',
   ]),
-  ...without('display/pod-lines.js', 'display/twins', "['cluster', 'namespace', 'pod', 'container']", [
+  ...without('display/pod-lines.ts', 'display/twins', "['cluster', 'namespace', 'pod', 'container']", [
     'cluster',
     'namespace',
     'pod',
     'container',
   ]),
   ...without(
-    'display/pod-lines.js',
+    'display/pod-lines.ts',
     'display/twins',
     '[message, String(line ?? value).match(/"(?:object|restart_count)',
     ['message', 'object', 'restart_count'],

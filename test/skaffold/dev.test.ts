@@ -205,9 +205,11 @@ describe('skaffold dev', () => {
   step('edits of the page show without a restart or a build', async () => {
     const from = skaffold.output.length;
     await project.edit('src/page/index.html', (text) => text.replace('<title>', '<title>Edited '));
-    await project.edit('src/page/page.css', (text) => `${text}\n/* edited */\n`);
+    await project.edit('src/page/styles/page.css', (text) => `${text}\n.edited { color: red; }\n`);
+    await project.edit('src/page/app.tsx', (text) => text.replace('Skip to the content', 'Edited skip'));
     await serves('/', /<title>Edited /);
-    await serves('/page/page.css', /\/\* edited/);
+    await serves('/page/bundle.css', /\.edited/);
+    await serves('/page/bundle.js', /Edited skip/);
     assert.doesNotMatch(skaffold.output.slice(from), /dev: starting|Building \[/);
     assert.deepEqual(await containers(), firstContainers);
   });

@@ -2,7 +2,7 @@
 import { Option } from '@commander-js/extra-typings';
 import { ClientError, type FoundRecord } from '../../client/index.ts';
 import { gapIn } from '../../contract/search.ts';
-import { type Find, foldEvents, isEvent, takeLines } from '../../display/pod-lines.js';
+import { type Find, foldEvents, isEvent, takeLines } from '../../display/pod-lines.ts';
 import { deadlineSignal } from '../../lib/deadline.ts';
 import { wholeNumber } from '../../lib/option-values.ts';
 import type { Given, Invocation } from '../context.ts';

@@ -7,7 +7,7 @@ import {
   type SearchContext,
 } from '../../client/index.ts';
 import { SEARCH_PARAMETERS } from '../../contract/search.ts';
-import { type Find, isEvent, linesAround } from '../../display/pod-lines.js';
+import { type Find, isEvent, linesAround } from '../../display/pod-lines.ts';
 import { type CommandContext, deadlineOf } from '../context.ts';
 import type { LineRole } from '../found-text.ts';
 

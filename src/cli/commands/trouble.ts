@@ -1,7 +1,7 @@
 // dlog trouble: the workloads that are broken, and why. The loggers decide the rows, so the page and MCP show the same.
 import type { SearchPattern, SearchTrouble, TroubleRow } from '../../client/index.ts';
 import { TROUBLE_PARAMETERS } from '../../contract/trouble.ts';
-import { groupsByCause, othersLabelOf, urgencyLabelOf, wordingOf } from '../../display/trouble-groups.js';
+import { groupsByCause, othersLabelOf, urgencyLabelOf, wordingOf } from '../../display/trouble-groups.ts';
 import { wholeNumber } from '../../lib/option-values.ts';
 import { grouped } from '../../lib/text.ts';
 import type { Invocation } from '../context.ts';

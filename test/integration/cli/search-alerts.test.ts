@@ -5,7 +5,7 @@ import { Journal } from '../../../src/alerts/journal.ts';
 import { Matches } from '../../../src/alerts/matches.ts';
 import { Selection } from '../../../src/alerts/selection.ts';
 import { LogClient } from '../../../src/client/index.ts';
-import { viewIn } from '../../../src/page/view.js';
+import { viewIn } from '../../../src/page/view.ts';
 import { Audit } from '../../../src/security/index.ts';
 import { startReceiver, startSender, startStore } from '../../support/alert-sender.ts';
 import { rowsOf, send } from '../../support/api.ts';

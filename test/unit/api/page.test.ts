@@ -1,70 +1,52 @@
-// The files of the status page: which are served, with which header fields, and which are not.
+// The files of the web UI: which are served, with which header fields, and which are not.
 import assert from 'node:assert/strict';
-import { createHash } from 'node:crypto';
-import { readdirSync, readFileSync } from 'node:fs';
+import { globSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { assertProblem, RawClient, send, startApi } from '../../support/api.ts';
 
-const PAGE = new URL('../../../src/page/', import.meta.url);
-const importMapIn = (html: string): string =>
-  html.split('<script type="importmap">')[1]!.split('</script>')[0]!;
+const TYPES = { css: 'text/css', js: 'application/javascript', svg: 'image/svg+xml' };
 
 test('the page and all its files are served by the logger', async (t) => {
   const { url } = await startApi(t);
   const page = await send(`${url}/`);
   assert.equal(page.status, 200);
   assert.match(page.headers['content-type'] ?? '', /^text\/html/);
-  const loaded = [...page.text.matchAll(/(?:href|src)="([^"]+\.(?:css|js|svg))"/g)].map(([, link]) => link);
-  assert.ok(loaded.length >= 3);
-  const { imports } = JSON.parse(importMapIn(page.text));
-  const seen = new Set<string>();
-  for (const link of loaded) await follow(`/${link}`);
-  for (const library of ['uPlot.esm.js', 'eventsource-parser/parse.js', 'display/line.js'])
-    assert.ok(seen.has(`/page/${library}`), library);
-  const own = readdirSync(PAGE).filter((name) => name !== 'index.html');
-  for (const name of own) assert.ok(seen.has(`/page/${name}`), `${name} is used`);
-
-  async function follow(path: string): Promise<void> {
-    if (seen.has(path)) return;
-    seen.add(path);
-    const answer = await send(url + path);
-    assert.equal(answer.status, 200, path);
-    const type = { css: 'text/css', js: 'application/javascript', svg: 'image/svg+xml' }[
-      path.split('.').at(-1) ?? ''
-    ];
-    assert.equal(answer.headers['content-type']?.split(';')[0], type, path);
-    for (const [, name = ''] of answer.text.matchAll(/^(?:import|export \{) ?[^;]*? from '([^']+)'/gm))
-      await follow(mapped(new URL(imports[name] ?? name, name in imports ? url : url + path).pathname));
+  const loaded = [...page.text.matchAll(/(?:href|src)="([^"]+\.(css|js|svg))"/g)];
+  assert.equal(loaded.length, 3);
+  let bundles = '';
+  for (const [, link, extension] of loaded) {
+    const answer = await send(`${url}/${link}`);
+    assert.equal(answer.status, 200, link);
+    assert.equal(answer.headers['content-type']?.split(';')[0], TYPES[extension], link);
+    bundles += answer.text;
   }
-
-  function mapped(path: string): string {
-    const folder = Object.keys(imports).find((key) => key.endsWith('/') && `.${path}`.startsWith(key));
-    return folder ? `.${path}`.replace(folder, imports[folder]).slice(1) : path;
-  }
+  // esbuild names each source in a comment.
+  for (const file of globSync('src/page/**/*.{ts,tsx,css}'))
+    assert.ok(bundles.includes(` ${file}`), `${file} is used`);
 });
 
-test('the policy forbids inline scripts but the import map, inline styles and other origins', async (t) => {
+test('the policy forbids inline scripts, inline styles, text as markup and other origins', async (t) => {
   const { url } = await startApi(t);
-  const page = readFileSync(new URL('index.html', PAGE), 'utf8');
-  const hash = createHash('sha256').update(importMapIn(page)).digest('base64');
-  for (const path of ['/', '/page/main.js', '/page/none.js']) {
+  for (const path of ['/', '/page/bundle.js', '/page/none.js']) {
     const { headers } = await send(url + path);
     const policy = String(headers['content-security-policy']);
-    assert.match(policy, /default-src 'none'/);
-    assert.ok(policy.includes(`script-src 'self' 'sha256-${hash}';`), policy);
+    assert.match(
+      policy,
+      /default-src 'none'; script-src 'self'; require-trusted-types-for 'script'; trusted-types 'none';/,
+    );
     assert.doesNotMatch(policy, /unsafe|https?:|\*/);
     assert.equal(headers['x-content-type-options'], 'nosniff');
     assert.equal(headers['referrer-policy'], 'no-referrer');
   }
   assert.doesNotMatch(
-    page,
-    /<script(?![^>]*\ssrc=| type="importmap")|<style|\sstyle=|\son[a-z]+=|https?:\/\//,
+    readFileSync('src/page/index.html', 'utf8'),
+    /<script(?![^>]*\ssrc=)|<style|\sstyle=|\son[a-z]+=|https?:\/\//,
   );
 });
 
 test('browsers cache files and revalidate them without a body', async (t) => {
   const { url } = await startApi(t);
-  for (const path of ['/', '/page/page.css', '/page/uPlot.esm.js']) {
+  for (const path of ['/', '/page/icon.svg', '/page/bundle.css', '/page/bundle.js']) {
     const whole = await send(url + path);
     assert.equal(whole.headers['cache-control'], 'no-cache');
     const etag = whole.headers.etag ?? '';
@@ -86,19 +68,19 @@ test('no other file is served, whatever the path', async (t) => {
     '/page/',
     '/page/none.js',
     '/page/index.html',
-    '/page/uPlot.cjs.js',
+    '/page/main.tsx',
+    '/page/styles/page.css',
     '/page/package.json',
     '/page/.env',
-    '/page/eventsource-parser/index.d.ts',
   ];
   for (const path of paths) assertProblem(await send(url + path), 'not-found');
   const climbing = ['/page/%2e%2e/main.js', '/page/..%2fversion.ts', '/page/..%5cversion.ts'];
   for (const path of [
     ...climbing,
     '/page/%2fetc%2fpasswd',
-    '/page/page.css%00.js',
-    '/page/page.css/',
-    '/page//page.css',
+    '/page/icon.svg%00.js',
+    '/page/icon.svg/',
+    '/page//icon.svg',
   ])
     assert.ok([400, 404].includes((await send(url + path)).status), path);
   for (const path of ['/page/../version.ts', '/page/../../package.json', '/page/./../api/page.ts']) {
@@ -110,7 +92,7 @@ test('no other file is served, whatever the path', async (t) => {
 
 test('files support only GET and HEAD', async (t) => {
   const { url } = await startApi(t);
-  for (const path of ['/', '/page/page.css']) {
+  for (const path of ['/', '/page/bundle.css']) {
     const answer = await send(url + path, { method: 'POST' });
     assertProblem(answer, 'method-not-allowed');
     assert.equal(answer.headers.allow, 'GET, HEAD');

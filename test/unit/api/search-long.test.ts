@@ -15,7 +15,7 @@ import {
 import { claimOf, PausedSearches } from '../../../src/api/search/paused.ts';
 import { SearchRun } from '../../../src/api/search/run.ts';
 import { LogClient } from '../../../src/client/index.ts';
-import { continued } from '../../../src/display/continued.js';
+import { continued } from '../../../src/display/continued.ts';
 import { LoggerError } from '../../../src/errors.ts';
 import { Arbiters } from '../../../src/memory/arbiter.ts';
 import { LONG_SEARCHES, PAUSED_SEARCHES } from '../../../src/memory/queues.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { continued } from '../../../src/display/continued.js';
+import { continued } from '../../../src/display/continued.ts';
 
 const tally = (searched: number, cursor?: string) => ({
   complete: searched === 100,

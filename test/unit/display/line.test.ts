@@ -1,10 +1,10 @@
 // What the page shows of a line, and how it writes one into a file.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { fieldsNamed, inOrder, otherFields, shortMessage, shortPod } from '../../../src/display/line.js';
-import { csvLine } from '../../../src/page/csv.js';
-import { STATUS_FIELDS, withFailed } from '../../../src/page/requests.js';
-import { plotOfCounts, roundUp } from '../../../src/page/series.js';
+import { fieldsNamed, inOrder, otherFields, shortMessage, shortPod } from '../../../src/display/line.ts';
+import { STATUS_FIELDS, withFailed } from '../../../src/page/search/failed-requests.ts';
+import { plotOfCounts, roundUp } from '../../../src/page/search/series.ts';
+import { csvLine } from '../../../src/page/text/csv.ts';
 import { REQUEST_STATUS_FIELDS } from '../../../src/search/trouble/requests.ts';
 
 const time = Date.UTC(2026, 11, 25, 10, 7, 9, 2);

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { printTrouble } from '../../../src/cli/commands/trouble.ts';
-import { groupsByCause } from '../../../src/display/trouble-groups.js';
+import { groupsByCause } from '../../../src/display/trouble-groups.ts';
 
 const rowOf = (workload: string, cause?: string, more = {}) => ({
   ...{ namespace: 'shop', workload, kind: 'errors', problem: '9 errors', since: 0, query: workload },

@@ -1,4 +1,4 @@
-import { foldEvents } from '../../../src/display/pod-lines.js';
+import { foldEvents } from '../../../src/display/pod-lines.ts';
 import { testTwins } from '../../support/twins.ts';
 
 const eventOf = ({ message, object, run, ...source }) => ({

@@ -1,9 +1,9 @@
 // Texts of the status page that depend on what the API returned.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { laidOut } from '../../../src/page/format.js';
-import { changeText } from '../../../src/page/leadership.js';
-import { growth, quorum } from '../../../src/page/members.js';
+import { changeText } from '../../../src/page/cluster/leadership.ts';
+import { growth, quorum } from '../../../src/page/cluster/members.ts';
+import { laidOut } from '../../../src/page/format.ts';
 
 describe('the banner after a change of the leader', () => {
   const earlier = { epoch: 4, leader: 'logger-0', time: 0 };

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { parseMoment } from '../../../src/lib/moments.ts';
-import { fixedPeriod, searchOf, viewIn } from '../../../src/page/view.js';
+import { fixedPeriod, searchOf, viewIn } from '../../../src/page/view.ts';
 
 it('leaves the defaults out of the address', () => {
   assert.equal(searchOf(viewIn('')), '');

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { describe, it } from 'node:test';
 import * as fc from 'fast-check';
-import { termFor } from '../../../src/page/filters.js';
+import { termFor } from '../../../src/page/text/filters.ts';
 import { Statistics } from '../../../src/search/aggregate/statistics.ts';
 import { decodeTimes, encodeTimes } from '../../../src/search/blocks/times.ts';
 import { entryOf } from '../../../src/search/fields/parse.ts';

@@ -42,13 +42,10 @@ describe('the sources of skaffold dev', () => {
     assert.equal(readFileSync(join(directory, 'changed.ts'), 'utf8'), '2');
   });
 
-  it('need a restart for the page’s import map, but not for the rest of the page', (t) => {
+  it('need no restart for the web UI', (t) => {
     const directory = temporary(t);
     const page = readFileSync('src/page/index.html', 'latin1');
     write(directory, { 'page/index.html': page });
-    assert.deepEqual(write(directory, { 'page/index.html': `${page}<p>`, 'page/new.js': '' }), []);
-    assert.deepEqual(write(directory, { 'page/index.html': page.replace('"imports"', '"scopes"') }), [
-      'page/index.html',
-    ]);
+    assert.deepEqual(write(directory, { 'page/index.html': `${page}<p>`, 'page/new.tsx': '' }), []);
   });
 });
