@@ -119,6 +119,12 @@ export const BESIDE_RELEASES: Readonly<Record<string, Sides>> = {
 
 export const COMPARISONS: Readonly<Record<string, Sides>> = {
   ...BESIDE_RELEASES,
+  'web-ui': {
+    name: 'the web UI',
+    command: 'web-ui',
+    ...OTHER_SIDE,
+    columns: ['first rows, ms', 'chart, ms'],
+  },
   'nats-latency': {
     name: 'one record in flight',
     // The loggers get faster while V8 optimizes the path of an append. NATS is compiled ahead.

@@ -54,6 +54,7 @@ import { firstSearch } from './volume/first-search.ts';
 import { neighbours } from './volume/neighbours.ts';
 import { fullVolume } from './volume/work.ts';
 import { writes } from './volume/writes.ts';
+import { webUi } from './web-ui.ts';
 import { worstCase } from './worst-case/worst-case.ts';
 
 const SIGNALS = ['SIGKILL', 'SIGTERM', 'SIGSTOP'] as const;
@@ -223,6 +224,7 @@ const WORKS: { readonly [Name in keyof Results]: () => Promise<Results[Name]> } 
       pendingMax: whole('pending', [1, 10_000]),
     }),
   ready,
+  'web-ui': webUi,
   search: () => search(podsText('1000'), whole('seconds', SECONDS, '20')),
   'beside-searches': () =>
     besideSearches(podsText('20'), whole('seconds', SECONDS, '12'), whole('runs', [0, 100], '5')),

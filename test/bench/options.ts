@@ -41,12 +41,13 @@ const USAGE = `usage: npm run bench -- WORK [--json] [flags]
   bucket      [--mebibytes N]                                a log of ten times the volume, in an S3 server
   backups     [--topics N] [--size BYTES] [--runs N]         the requests of backups while N topics write, and their price
   length      [--size BYTES] [--seconds N] [--records N]     appends, reads and starts with a long log
+  web-ui                                                     a first visit of the web UI, until its rows and its chart
   idle        [--seconds N] [--members N]                    memory and CPU use of idle loggers
   ready                                                      time until a restarted follower is ready
   overload    [--size BYTES] [--seconds N] [--pending N]     twice what can be taken
   worst-case  [--only NAME,…] [--bucket]  loop stalls and memory for the costliest request of each route and API
   machine                                                    the processor, and the time of an fsync
-  compare     [--runs N] [--only NAME,…]  in turn with the last release (client-1024, client-100, ndjson, overload, idle, ready),
+  compare     [--runs N] [--only NAME,…]  in turn with the last release (client-1024, client-100, ndjson, overload, idle, ready, web-ui),
                                           with NATS (nats-latency, nats-throughput), or without groups (groups)
 
   figures     [--only SECTION,…] [--write]   the tables of test/bench/README.md, one after another

@@ -1,4 +1,5 @@
 // What each work shows of its result. The terminal, the page and the comparisons all take their figures from here.
+
 import { backupsReport } from './backups.ts';
 import type { BucketResult } from './bucket.ts';
 import type { CatchUpResult } from './catch-up.ts';
@@ -38,6 +39,7 @@ import { firstSearchReport } from './volume/first-search.ts';
 import { neighboursReport } from './volume/neighbours.ts';
 import { fullVolumeReport } from './volume/work.ts';
 import { writesReport } from './volume/writes.ts';
+import type { WebUiResult } from './web-ui.ts';
 import type { worstCase } from './worst-case/worst-case.ts';
 
 export interface Report {
@@ -298,6 +300,8 @@ const REPORTS = {
   bucket,
   length,
   idle,
+  'web-ui': ({ rowsMs, chartMs }: WebUiResult): Report =>
+    oneRun('A first visit of the web UI', { 'first rows, ms': rowsMs, 'chart, ms': chartMs }),
   overload,
   ready: ({ medianMs }: ReadyResult) =>
     oneRun('A follower starts again', { 'until it is ready, median ms': medianMs }),
