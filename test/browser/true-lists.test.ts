@@ -175,7 +175,46 @@ describe('what the Logs view says is true', () => {
     for (const tab of ['Patterns', 'Statistics', 'Lines']) {
       await press(page, tab);
       await page.locator('#download:disabled').waitFor();
+      assert.equal(await page.getByText('Searching…').filter({ visible: true }).count(), 0, tab);
     }
+  });
+
+  it('keeps the counts on the screen when Live is switched off while the hidden list is held', async (t) => {
+    await send('held', ['level=info msg=first']);
+    const page = await open(t, '?topic=held');
+    await page.locator('#log .opener').click();
+    await press(page, 'Statistics');
+    await send('held', ['level=error msg=second', 'level=error msg=third']);
+    await has(page, '#levels b', ['3 matches']);
+    const counted = page.waitForResponse(/search\/stats\?.*storedUntil/);
+    await press(page, 'Live');
+    assert.equal((await (await counted).json()).matches, 3);
+    await has(page, CELLS, ['error', '2', 'info', '1']);
+  });
+
+  it('counts during an upgrade, when a logger of the last release refuses storedUntil', async (t) => {
+    await send('mixed', ['level=info msg=first']);
+    const page = await open(t, '?topic=mixed&live=off');
+    const detail = 'unknown query parameter "storedUntil": expected q, since, until';
+    await page.route(/storedUntil=/, (route) =>
+      route.fulfill({ status: 400, json: { code: 'invalid-request', detail } }),
+    );
+    await send('mixed', ['level=info msg=second', 'level=info msg=second']);
+    await search(page, 'second');
+    await has(page, '#levels b', ['2 matches']);
+    assert.deepEqual(await saved(page), ['second', 'second']);
+  });
+
+  it('does not bring back the lines of a deleted topic when its name is used again', async (t) => {
+    for (const name of ['gone', 'stays']) await send(`pods.${name}`, [`level=info msg=${name}`]);
+    const page = await open(t, '?topic=pods*&live=off');
+    await shows(page, 'stays', 'gone');
+    await fetch(`${api}/api/v1/topics/pods.gone`, { method: 'DELETE' });
+    await shows(page, 'stays');
+    await fetch(`${api}/api/v1/topics/pods.gone`, { method: 'PUT' });
+    await page.getByRole('button', { name: 'Topics:' }).click();
+    await page.locator('#log-topics').getByText('pods.gone').waitFor();
+    await shows(page, 'stays');
   });
 
   it('wraps a long name of a topic, and keeps the other columns readable', async (t) => {

@@ -76,7 +76,9 @@ function seeFailure(error: unknown): void {
   if (error instanceof Refused && error.code === 'unauthorized') rejections += 1;
   if (cluster.status.peek() === null || (rejections < REJECTIONS_MAX && !isForbidden(error))) return;
   cluster.status.value = null;
-  cluster.forgetDetails();
+  cluster.samples.value = [];
+  cluster.history.value = null;
+  cluster.groups.value = null;
   if (isForbidden(error)) return;
   cluster.seeTopics([]);
   // Without a token, the session of a proxy has ended, and the link must survive the next login.

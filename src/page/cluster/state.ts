@@ -55,15 +55,11 @@ class ClusterState {
       const stillLost = [...this.lost.peek()].filter((name) => !present.has(name));
       if (gone.length > 0 || stillLost.length < this.lost.peek().size)
         this.lost.value = new Set([...stillLost, ...gone]);
-      if (gone.length > 0) this.forgetDetails();
+      const groups = this.groups.peek()?.groups ?? [];
+      // The next poll brings back the groups that the user may still read.
+      if (groups.some((group) => group.topics.some(({ topic }) => gone.includes(topic))))
+        this.groups.value = null;
     });
-  }
-
-  /** These depend on what the user may read. The next polls bring back what is still allowed. */
-  forgetDetails(): void {
-    this.samples.value = [];
-    this.history.value = null;
-    this.groups.value = null;
   }
 }
 

@@ -6,7 +6,7 @@ import { count, span } from '../format.ts';
 import { ViewButton } from '../parts/buttons.tsx';
 import { Head, Scroll } from '../parts/tables.tsx';
 import { Pod, ShortLine } from '../parts/text.tsx';
-import { hasSeveralClusters, summaries } from '../search/current.ts';
+import { hasSeveralClusters, search, summaries } from '../search/current.ts';
 import { changesTitleOf, patternsNoteOf } from '../search/patterns.ts';
 import { nameOf } from '../search/trouble.ts';
 import { withTerm } from '../text/filters.ts';
@@ -24,6 +24,7 @@ export function Patterns() {
   const isSearching =
     outdated.value.includes('patterns') &&
     !error.value &&
+    search.value.refusal.value === null &&
     work.value?.isRunning !== false &&
     !ending.signal.aborted;
   return (

@@ -79,7 +79,7 @@ export function RecordDialog({ place }: { place: Place }) {
       </p>
       <dl id="record-facts">{record && <Facts record={record} isJson={json !== null} />}</dl>
       <Scroll id="record-value" label="Value">
-        <pre> {json ?? value.slice(0, SHOWN_CHARACTERS_MAX)}</pre>
+        <pre>{json ?? value.slice(0, SHOWN_CHARACTERS_MAX)}</pre>
       </Scroll>
       <div class="actions">
         <p id="record-note" class="quiet small" role="status">

@@ -19,7 +19,7 @@ import type { SearchTrouble } from '../../contract/trouble.ts';
 import { continued, FIRST_STEP_MS } from '../../display/continued.ts';
 import { asDrawn, isPlainLine, withErasures, withoutCodes, withoutColours } from '../../display/line.ts';
 import { type Find, linesAround } from '../../display/pod-lines.ts';
-import { call, type Place, Refused, sleep } from '../api.ts';
+import { call, messageOf, type Place, Refused, sleep } from '../api.ts';
 import type { View } from '../view.ts';
 import { isCaveat } from './coverage.ts';
 
@@ -66,11 +66,15 @@ export const FIELDS_MAX = 200;
 export const LINE_CHARACTERS_MAX = 65_536;
 const SHOWN = { fields: true, highlight: true };
 
-function get(route: string, parameters: Parameters, options: RequestInit) {
+function get(route: string, parameters: Parameters, options: RequestInit): Promise<Response> {
   const given = new URLSearchParams();
   for (const [name, values] of Object.entries(parameters))
     for (const value of [values ?? []].flat()) given.append(name, String(value));
-  return call(`api/v1/${route}?${given}`, options, parameters);
+  return call(`api/v1/${route}?${given}`, options, parameters).catch((error) => {
+    // During a rolling upgrade, a logger of the last release may get the request.
+    if (!given.has('storedUntil') || !messageOf(error).includes('parameter "storedUntil"')) throw error;
+    return get(route, { ...parameters, storedUntil: null }, options);
+  });
 }
 
 const bounded = (signal: AbortSignal) => AbortSignal.any([signal, AbortSignal.timeout(ANSWER_MS)]);

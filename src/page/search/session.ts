@@ -20,7 +20,8 @@ export function runSearches(): void {
   address.subscribe(({ changed }) => {
     const former = search.peek();
     if (changed.some((name) => !PRESENTATION.includes(name)))
-      begin(former, changed.join() === 'live' && former.view.live);
+      // A hidden list may be held at an earlier moment than the counts on the screen.
+      begin(former, changed.join() === 'live' && former.view.live && view.peek().show === 'lines');
     else if (changed.length > 0) summarize(former, namedView());
   });
   let known: readonly TopicInfo[] = [];

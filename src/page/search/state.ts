@@ -150,6 +150,14 @@ export interface Marks {
 
 export const keyOf = ({ topic, partition, offset }: Row): string => `${topic} ${partition} ${offset}`;
 
+/** A row stays lost, because a new topic may take the name of a deleted one. */
+const lostRows = new WeakSet<Row>();
+
+function isLost(row: Row): boolean {
+  if (cluster.lost.value.has(row.topic)) lostRows.add(row);
+  return lostRows.has(row);
+}
+
 export class SearchState {
   /** With the name of its topic. Later changes of the presentation are in `summaries`. */
   readonly view: View;
@@ -170,9 +178,7 @@ export class SearchState {
 
   readonly listed: Signal<Listed>;
   /** Without those that the user may no longer read. */
-  readonly rows = computed(() =>
-    this.listed.value.rows.filter(({ topic }) => !cluster.lost.value.has(topic)),
-  );
+  readonly rows = computed(() => this.listed.value.rows.filter((row) => !isLost(row)));
   /** The keys of the opened rows. */
   readonly opened = signal<ReadonlySet<string>>(new Set());
   /** Not null while a request for rows is under way. */
