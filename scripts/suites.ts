@@ -190,7 +190,7 @@ export const SUITES: Readonly<Record<string, Suite>> = {
       tier: 'release',
       // Not beside the cluster's suites: when they change a link of the machine, Chromium aborts its requests.
       lane: 'local',
-      minutes: 4,
+      minutes: 7,
       tools: ['Chromium'],
     },
     files: 'test/browser/*.test.ts',

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
-import { mkdtemp, rm } from 'node:fs/promises';
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -95,6 +95,23 @@ test('--demo stores the shop’s logs with present times, continues them, and le
     return (await found(`/counts?since=${laterMs}`).catch(() => null))?.matches > 0;
   });
   assert.ok(!stack.events.some((event) => event.event === 'record' && event.topic === 'pods'));
+});
+
+test('with tokens, --demo stores its logs, and the producer sends its messages', async (t) => {
+  const directory = await mkdtemp(join(tmpdir(), 'stack-tokens-'));
+  t.after(() => rm(directory, { recursive: true, force: true }));
+  const token = 'a-token-with-all-three-roles';
+  for (const role of ['operate', 'produce', 'read']) await writeFile(join(directory, role), token);
+  const stack = new StackProcess(t, ['--nodes', '1', '--rate', '20', '--demo'], {
+    DLOG_API_TOKENS_DIR: directory,
+  });
+  const [{ api }] = (await stack.event('ready')).loggers;
+  await stack.event('note', ({ message }) => message.startsWith('the demo logs are stored'));
+  await stack.event('record', ({ value }) => value === 'Message: 5');
+  const counts = `${api}/api/v1/topics/pods/search/counts?since=18m`;
+  assert.equal((await fetch(counts)).status, 401);
+  const answer = await fetch(counts, { headers: { authorization: `Bearer ${token}` } });
+  assert.ok((await answer.json()).matches >= RECORDED_LINES);
 });
 
 test('if the stack itself is killed, its processes end, even a frozen one', async (t) => {

@@ -146,3 +146,22 @@ test('the capacity of a follower that is silent, or no member, does not count', 
   leader.receive({ capacity: { logger: 'x', bytes: 500 } });
   assert.equal(leader.reports.followersCapacityBytes, 100);
 });
+
+test('each logger knows the volumes that were measured lately, also its own', () => {
+  const {
+    clock,
+    leader,
+    followers: [follower, unmeasured],
+  } = led('a', 'b', 'c');
+  leader.reports.send([], undefined, undefined, { sizeBytes: 100, freeBytes: 40 });
+  clock.nowMs += 2000;
+  follower.reports.send([], undefined, undefined, { sizeBytes: 200, freeBytes: 0 });
+  unmeasured.reports.send([], undefined, undefined, { sizeBytes: Number.NaN, freeBytes: Number.NaN });
+  const volumes = [
+    { logger: 'a', sizeBytes: 100, freeBytes: 40 },
+    { logger: 'b', sizeBytes: 200, freeBytes: 0 },
+  ];
+  assert.deepEqual(follower.reports.volumes, volumes);
+  clock.nowMs += 2000;
+  assert.deepEqual(follower.reports.volumes, volumes.slice(1));
+});

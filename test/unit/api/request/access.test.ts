@@ -26,6 +26,7 @@ const ALLOWED: Readonly<Record<string, readonly [AccessRole, ...AccessRole[]]>> 
   // Operators must see the result of their calls.
   'GET /api/v1/status': ['read', 'operate'],
   'GET /api/v1/members': ['read', 'operate'],
+  'GET /api/v1/permissions': ['read', 'operate'],
   'POST /api/v1/leader/transfer': ['operate'],
   'PUT /api/v1/members': ['operate'],
   'GET /api/v1/topics': ['read', 'produce'],

@@ -66,7 +66,10 @@ describe('a stack trace in one record', () => {
   ] as const;
   for (const [runtime, part, starts] of cases)
     it(`is folded to what failed: ${runtime}, ${part}`, () => {
-      const records = readFileSync(new URL(`../../fixtures/traces/${runtime}.txt`, import.meta.url), 'utf8');
+      const records = readFileSync(
+        new URL(`../../../fixtures/traces/${runtime}.txt`, import.meta.url),
+        'utf8',
+      );
       const lines = records
         .split('=====\n')
         .find((record) => record.includes(part))!
