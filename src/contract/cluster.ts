@@ -172,6 +172,11 @@ export const STATUS = object(
       items: VOLUME,
       description: 'The file systems of this logger and of those connected to it. Omitted if none is known',
     },
+    redacted: {
+      const: true,
+      description:
+        'The caller may read only some namespaces, so log positions are 0, and details are omitted',
+    },
     bucket: BUCKET,
     outdatedIndexBlocks: {
       ...count,
@@ -189,7 +194,7 @@ export const STATUS = object(
       description: 'What needs an operator, on this logger and on those connected to it',
     },
   },
-  ['volumes', 'bucket', 'open', 'criticalNodes', 'risks', 'outdatedIndexBlocks'],
+  ['volumes', 'redacted', 'bucket', 'open', 'criticalNodes', 'risks', 'outdatedIndexBlocks'],
 );
 export interface Status extends ValueOf<typeof STATUS> {}
 

@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { before, describe, it, type TestContext } from 'node:test';
 import type { Page } from 'playwright-core';
+import { redactedStatus } from '../../src/api/routes/redaction.ts';
 import { LogClient } from '../../src/client/index.ts';
 import { eventually } from '../support/eventually.ts';
 import { Loggers } from '../support/loggers.ts';
@@ -124,6 +125,17 @@ describe('the web UI with tokens', () => {
     const admin = await open(t, '#cluster', ADMIN);
     await press(admin, 'Transfer leadership…');
     await admin.getByRole('dialog', { name: 'Transfer leadership' }).waitFor();
+  });
+
+  it('shows no zeros in place of the numbers that a team may not see', async (t) => {
+    const page = await open(t, '#cluster');
+    await page.locator('#charts').waitFor();
+    await page.route('**/api/v1/status', async (route) =>
+      route.fulfill({ json: redactedStatus(await (await route.fetch()).json(), false) }),
+    );
+    await has(page, '#redacted', ['Log positions and charts require permission to read all namespaces.']);
+    await has(page, '#members-rows .wide, #charts', ['–', '–', '–', '–']);
+    assert.equal(await page.getByText('Committed').count(), 0);
   });
 
   it('shows the volume of each logger, the history and the largest namespaces', async (t) => {

@@ -12,6 +12,7 @@ export const redactedStatus = (
   readsDefaultTopic: boolean,
 ): Status => ({
   ...status,
+  redacted: true,
   offsets: readsDefaultTopic ? status.offsets : { first: 0, commit: 0, end: 0 },
   damage: status.damage && HIDDEN,
   members: redactedMembers(status.members),

@@ -13,6 +13,9 @@ import { connectedAmong, quorum, sorted } from './members.ts';
 import { cluster } from './state.ts';
 import { TransferButton, transferHint } from './transfer.tsx';
 
+const isRedacted = (): boolean => cluster.status.value?.redacted === true;
+const positionText = (position: number | null): string => (isRedacted() ? '–' : count(position));
+
 export function ClusterView() {
   const status = cluster.status.value;
   const isShown = screen.value === 'cluster';
@@ -30,7 +33,12 @@ export function ClusterView() {
         <Members status={status} />
         <History present={status?.leader ? status.epoch : null} />
       </div>
-      {isShown && <Charts />}
+      {isShown && !status?.redacted && <Charts />}
+      {status?.redacted && (
+        <p id="redacted" class="quiet small">
+          Log positions and charts require permission to read all namespaces.
+        </p>
+      )}
       <p id="footer" class="quiet small">
         {status &&
           `This is the view of ${status.id}, version ${status.version}; other loggers may be slightly ahead.`}
@@ -46,7 +54,9 @@ function Facts({ status }: { status: Status }) {
     <>
       <Fact name="Leader" value={leader?.id ?? '⚠ none'} class={leader === null ? 'bad' : ''} />
       <Fact name="Epoch" value={String(epoch)} />
-      <Fact name="Committed" value={count(offsets.commit)} more={commitText(status)} />
+      {(!status.redacted || offsets.commit > 0) && (
+        <Fact name="Committed" value={count(offsets.commit)} more={commitText(status)} />
+      )}
       {damage !== null && <Fact name="Log" value="⚠ damaged" class="word bad" more={damage} />}
       <Fact
         name="Connected members"
@@ -138,7 +148,7 @@ function Members({ status }: { status: Status | null }) {
 
 function Member({ member, isSelf }: { member: MemberStatus; isSelf: boolean }) {
   const { id, api, role, connected, end, lag, peer } = member;
-  const perSecond = cluster.growth.value.get(id) ?? null;
+  const perSecond = isRedacted() ? null : (cluster.growth.value.get(id) ?? null);
   return (
     <tr>
       <th scope="row">
@@ -151,7 +161,7 @@ function Member({ member, isSelf }: { member: MemberStatus; isSelf: boolean }) {
       <td class={connected ? 'good' : 'bad'} title={peer}>
         {connected ? '✓ connected' : '✕ offline'}
       </td>
-      <td class="number wide">{count(end)}</td>
+      <td class="number wide">{positionText(end)}</td>
       <td class={`number ${(lag ?? 0) > 10_000 ? 'warn' : ''}`}>{count(lag)}</td>
       <td class="number wide">{perSecond === null ? '–' : rate(perSecond)}</td>
     </tr>
@@ -233,7 +243,7 @@ function Epoch({ one, isPresent }: { one: LeadershipEpoch; isPresent: boolean })
       <td>{reasonOf(one) ?? '–'}</td>
       {pause(withoutLeaderMs, 'widest')}
       {pause(withoutWritesMs)}
-      <td class="number widest">{count(start)}</td>
+      <td class="number widest">{positionText(start)}</td>
     </tr>
   );
 }

@@ -42,8 +42,9 @@ class ClusterState {
   readonly readable = computed(
     () => this.topics.value?.filter(({ name }) => !this.#unreadable.value.has(name)) ?? null,
   );
-  /** The topics whose records the page may have shown, and which are now deleted or denied. */
-  readonly lost = signal<ReadonlySet<string>>(new Set());
+  readonly readableIds = computed(() => new Set(this.readable.value?.map(({ id }) => id)));
+  /** By name: the ids of the topics whose records the page may have shown, and which are now deleted or denied. */
+  readonly lost = signal<ReadonlyMap<string, TopicInfo['id']>>(new Map());
 
   seeTopics(topics: readonly TopicInfo[], unreadable = this.#unreadable.peek()): void {
     const former = this.readable.peek() ?? [];
@@ -51,14 +52,13 @@ class ClusterState {
       this.topics.value = topics;
       if (unreadable.size + this.#unreadable.peek().size > 0) this.#unreadable.value = unreadable;
       const present = new Set(this.readable.value?.map(({ name }) => name));
-      const gone = former.filter(({ name }) => !present.has(name)).map(({ name }) => name);
-      const stillLost = [...this.lost.peek()].filter((name) => !present.has(name));
-      if (gone.length > 0 || stillLost.length < this.lost.peek().size)
-        this.lost.value = new Set([...stillLost, ...gone]);
+      const gone = new Map(former.filter(({ name }) => !present.has(name)).map(({ name, id }) => [name, id]));
+      const stillLost = [...this.lost.peek()].filter(([name]) => !present.has(name));
+      if (gone.size > 0 || stillLost.length < this.lost.peek().size)
+        this.lost.value = new Map([...stillLost, ...gone]);
       const groups = this.groups.peek()?.groups ?? [];
       // The next poll brings back the groups that the user may still read.
-      if (groups.some((group) => group.topics.some(({ topic }) => gone.includes(topic))))
-        this.groups.value = null;
+      if (groups.some((group) => group.topics.some(({ topic }) => gone.has(topic)))) this.groups.value = null;
     });
   }
 }

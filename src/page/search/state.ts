@@ -1,6 +1,7 @@
 // Everything that one search has found. A new search replaces the whole object, and a loader writes only to the object that it was given.
 // So a late response is never shown. The former results stay until the new ones arrive, so that the page does not flash.
 import { computed, type Signal, signal } from '@preact/signals';
+import type { TopicInfo } from '../../contract/index.ts';
 import type {
   SearchChanges,
   SearchFields,
@@ -150,12 +151,14 @@ export interface Marks {
 
 export const keyOf = ({ topic, partition, offset }: Row): string => `${topic} ${partition} ${offset}`;
 
-/** A row stays lost, because a new topic may take the name of a deleted one. */
-const lostRows = new WeakSet<Row>();
+/** The id of each lost row's topic, because a new topic may take the name of a deleted one. */
+const lostRows = new WeakMap<Row, TopicInfo['id']>();
 
 function isLost(row: Row): boolean {
-  if (cluster.lost.value.has(row.topic)) lostRows.add(row);
-  return lostRows.has(row);
+  const id = lostRows.get(row) ?? cluster.lost.value.get(row.topic);
+  if (id === undefined) return false;
+  lostRows.set(row, id);
+  return !cluster.readableIds.value.has(id);
 }
 
 export class SearchState {
