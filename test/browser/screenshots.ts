@@ -1,4 +1,4 @@
-// npm run screenshots: takes the pictures of the views Logs and Trouble for the documentation (docs/how-to/images) from loggers that it starts.
+// npm run screenshots: takes the pictures of the views Logs, Trouble and Cluster for the documentation (docs/how-to/images) from loggers that it starts.
 //   -- --url URL   takes one picture of a running cluster instead, and changes nothing there: cluster.png if the URL ends with #cluster,
 //                  otherwise status-page.png. DLOG_TOKEN is its token, if it needs one.
 //   -- DIRECTORY   writes there. Without --url, it adds more formats, states and sizes for a review.
@@ -57,7 +57,7 @@ async function take(
     .waitFor();
   if ((await page.locator('#log .row').count()) > 0)
     await page.locator('#line-fields summary').first().waitFor({ state: 'attached' });
-  await page.locator('[aria-busy=true]').waitFor({ state: 'detached' });
+  await page.locator('[aria-busy=true]').first().waitFor({ state: 'detached' });
   await sleep(SETTLE_MS);
   await page.locator('#log-progress').waitFor({ state: 'hidden' });
   const path = join(directory, `${name}.png`);
@@ -98,10 +98,10 @@ async function takeOwn(browser: Browser): Promise<void> {
   await sendPodLogs(api, [...(await demoLogsOf(startMs))(startMs)]);
   await take(browser, 'status-page', `${api}/?topic=pods&since=15m&q=namespace:="depot"`);
   await take(browser, 'trouble', `${api}/?topic=pods&since=15m#trouble`);
-  if (given === undefined) return;
   await sleep(WARM_MS);
   await changeLeaders(loggers, leader);
   await take(browser, 'cluster', `${api}/#cluster`);
+  if (given === undefined) return;
   const views = {
     pods: '?topic=pods&q=level:error',
     patterns: '?topic=pods&since=15m&show=patterns',
