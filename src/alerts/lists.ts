@@ -111,7 +111,7 @@ export class Lists {
   async #listOf(found: SearchTrouble): Promise<List> {
     const { trouble, troubleCount, complete, title, checked, unwatched } = found;
     const ongoing = trouble
-      .filter((row) => row.ended === undefined && this.#selection.includes(row))
+      .filter((row) => row.ended === undefined && row.kind !== 'limited' && this.#selection.includes(row))
       .map(
         (row): Row => (this.#selection.mayBeMaintenance(row, Date.now()) ? { ...row, urgency: 'none' } : row),
       );

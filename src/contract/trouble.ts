@@ -3,7 +3,9 @@ import { count, flag, INT64, object, text, type ValueOf } from './schema.ts';
 import { SEARCH_CHANGES, SEARCH_PATTERN, SEARCH_PROGRESS } from './search.ts';
 
 /** The worst first. */
-export const TROUBLE_KINDS = ['crash', 'kubernetes', 'requests', 'errors', 'silence'] as const;
+export const ALERTING_KINDS = ['crash', 'kubernetes', 'requests', 'errors', 'silence'] as const;
+export type AlertingKind = (typeof ALERTING_KINDS)[number];
+export const TROUBLE_KINDS = [...ALERTING_KINDS, 'limited'] as const;
 
 /** The least first. */
 export const URGENCIES = ['none', 'warning', 'critical'] as const;
@@ -35,7 +37,10 @@ const TROUBLE_ROW = object(
     ...NAMES,
     kind: { enum: TROUBLE_KINDS },
     problem: { ...text, description: 'What is wrong and how often, for people' },
-    count: { ...count, description: 'Crashes, warnings, failed requests or errors. 0 for silence' },
+    count: {
+      ...count,
+      description: 'Crashes, warnings, failed requests, errors or dropped lines. 0 for silence',
+    },
     urgency: {
       enum: URGENCIES,
       description:
@@ -48,6 +53,10 @@ const TROUBLE_ROW = object(
       description:
         'Only if the search was cut short before it had read what this row needs: `count` may be higher, and `since` earlier',
     },
+    limited: {
+      ...flag,
+      description: 'Only if a limit drops lines of the workload, so that counts of its lines are too low',
+    },
     ended: time('Only if it is over: about when it last occurred'),
     silentSince: time(
       'Only if its collector sends nothing, so that the row shows the last known state: since when',
@@ -58,7 +67,7 @@ const TROUBLE_ROW = object(
     rollout: time('The last rollout in the half hour before it began'),
     query: { ...text, description: 'Selects the lines that show it' },
   },
-  [...OPTIONAL_NAMES, 'partial', 'ended', 'silentSince', 'cause', 'example', 'rollout'],
+  [...OPTIONAL_NAMES, 'partial', 'limited', 'ended', 'silentSince', 'cause', 'example', 'rollout'],
 );
 export interface TroubleRow extends ValueOf<typeof TROUBLE_ROW> {}
 

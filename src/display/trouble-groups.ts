@@ -25,7 +25,12 @@ export const wordingOf = ({ cause = '' }: TroubleRow) => cause.replace(VARYING, 
 /** Null if the row names no cause that others could share. */
 function sharedCauseOf(row: TroubleRow) {
   const { cause, kind, namespace } = row;
-  if (cause === undefined || kind === 'silence' || /^(?:It printed nothing|OOMKilled)/.test(cause))
+  if (
+    cause === undefined ||
+    kind === 'silence' ||
+    kind === 'limited' ||
+    /^(?:It printed nothing|OOMKilled)/.test(cause)
+  )
     return null;
   const exhausted = EXHAUSTED.exec(cause)?.[0];
   if (exhausted !== undefined) return exhausted.toLowerCase();

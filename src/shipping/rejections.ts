@@ -1,4 +1,5 @@
 // Decides what replaces a request after the loggers' final response, so that a record that they never accept blocks no other.
+import { LIMIT_NOTICE, NOTICE_SOURCE } from '../contract/notices.ts';
 import {
   type Entry,
   encodeAttribute,
@@ -17,12 +18,15 @@ export interface Sequel {
   readonly lostRecords: number;
 }
 
-const NOTICE_START = 'level=error source=distributed-logger-collector ';
 const STDERR = [encodeAttribute('log.iostream', 'stderr')];
 
 /** The text that stands in a container's log for what is missing there. `message` has no quotes. */
 export const noticeOf = (message: string, lostBytes: number | null, isUncertain = false): string =>
-  `${NOTICE_START}msg="Log lines ${isUncertain ? 'may have been' : 'were'} lost: ${message}"${lostBytes === null ? '' : ` lost_bytes=${lostBytes}`}`;
+  `level=error source=${NOTICE_SOURCE} msg="Log lines ${isUncertain ? 'may have been' : 'were'} lost: ${message}"${lostBytes === null ? '' : ` lost_bytes=${lostBytes}`}`;
+
+/** It is no error, because an administrator has asked for it. */
+export const limitNoticeOf = ({ lines, bytes }: { lines: number; bytes: number }): string =>
+  `level=warn source=${NOTICE_SOURCE} msg="${LIMIT_NOTICE.message}" ${LIMIT_NOTICE.linesField}=${lines} dropped_bytes=${bytes}`;
 
 export function sequelOf(request: Pick<Request, 'body'>, outcome: Outcome, nowMs: number): Sequel {
   if (outcome.kind === 'stored' && outcome.rejected === 0) return { requests: [], lostRecords: 0 };

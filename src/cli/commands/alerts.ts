@@ -17,7 +17,7 @@ import {
 import { LogClient } from '../../client/index.ts';
 import { accessOf, Http } from '../../client/internal.ts';
 import { PODS_TOPIC, REMOTE_TOPICS } from '../../contract/rbac.ts';
-import { TROUBLE_KINDS } from '../../contract/trouble.ts';
+import { ALERTING_KINDS } from '../../contract/trouble.ts';
 import { messageOf } from '../../errors.ts';
 import type { HostPort } from '../../lib/addresses.ts';
 import { deadlineSignal } from '../../lib/deadline.ts';
@@ -40,7 +40,7 @@ type Context = CommandContext<AlertOptions>;
 function policyOf({ invocation }: Context, query: string): Policy {
   const { options, client, kube } = invocation;
   const topics = options.allTopics ? ['*'] : (options.topic ?? DEFAULT_TOPICS);
-  const kinds = options.kind ?? TROUBLE_KINDS;
+  const kinds = options.kind ?? ALERTING_KINDS;
   const loggers = [client.target, client.consul?.urls, invocation.cluster, kube?.context, kube?.release];
   const more = [...(options.exclude ?? []), ...(options.search ?? []).map(({ name }) => name)];
   const selected = JSON.stringify([loggers, query, topics, kinds, ...more]);

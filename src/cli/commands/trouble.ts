@@ -105,6 +105,7 @@ function headingOf(row: TroubleRow): string {
     nameOf(row) || '(no workload)',
     `[${urgencyLabelOf(row)}]`,
     ended === undefined && row.new && '[new]',
+    row.limited && '[limited]',
     problem,
     `since ${secondOf(since)}${orEarlier || partial ? ' or earlier' : ''}`,
     ended !== undefined && `until ${secondOf(ended)}`,

@@ -181,6 +181,11 @@ function Trouble({ row, class: looks, fold }: { row: TroubleRow; class: string; 
       <p class="states">
         <span class="urgency">{urgencyLabelOf(row)}</span>
         {ended === undefined && row.new && <span class="new">new</span>}
+        {row.limited && (
+          <span class="urgency" title="A limit drops some of its lines, so its counts are too low">
+            limited
+          </span>
+        )}
       </p>
       <div class="workload-facts">
         <ViewButton label={`Show the lines of ${name}`} class="name" change={() => viewOf(row)}>

@@ -3,10 +3,10 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { workloadAlertOf } from '../../../src/alerts/alert.ts';
 import { Ledger, ROUNDS } from '../../../src/alerts/ledger.ts';
-import { TROUBLE_KINDS } from '../../../src/contract/trouble.ts';
+import { ALERTING_KINDS } from '../../../src/contract/trouble.ts';
 
 const NOW_MS = Date.parse('2027-01-03T12:50:00Z');
-const POLICY = { sender: 'me', topics: ['pods*'], omitsCause: false, kinds: TROUBLE_KINDS, limit: 10 };
+const POLICY = { sender: 'me', topics: ['pods*'], omitsCause: false, kinds: ALERTING_KINDS, limit: 10 };
 const OLD = { since: NOW_MS - 600_000 };
 
 const row = (workload: string, kind = 'crash', more = {}) => ({
@@ -106,7 +106,7 @@ test("after an outage, a backlog's problem waits for one round, even if that rou
 });
 
 test('only a silence waits for a second list while the loggers do not keep up', () => {
-  for (const kind of TROUBLE_KINDS)
+  for (const kind of ALERTING_KINDS)
     for (const [before, isWhole] of [
       [null, false],
       [[], false],
@@ -301,7 +301,7 @@ test('each kind and severity has its documented name', () => {
     'WorkloadStuck',
     'WorkloadFailingMostRequests',
   ]);
-  assert.deepEqual(namesOf('warning', TROUBLE_KINDS), [
+  assert.deepEqual(namesOf('warning', ALERTING_KINDS), [
     'WorkloadFailed',
     'WorkloadFailed',
     'WorkloadFailingRequests',

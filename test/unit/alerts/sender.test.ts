@@ -9,9 +9,9 @@ import { TAKEOVER_LISTS } from '../../../src/alerts/leftovers.ts';
 import { createSenderMetrics } from '../../../src/alerts/metrics.ts';
 import { Sender } from '../../../src/alerts/sender.ts';
 import { ClientError } from '../../../src/client/index.ts';
-import { TROUBLE_KINDS } from '../../../src/contract/trouble.ts';
+import { ALERTING_KINDS } from '../../../src/contract/trouble.ts';
 
-const POLICY = { sender: 'me', topics: ['pods*'], omitsCause: false, kinds: TROUBLE_KINDS, limit: 1 };
+const POLICY = { sender: 'me', topics: ['pods*'], omitsCause: false, kinds: ALERTING_KINDS, limit: 1 };
 const row = (workload: string) => ({
   ...{ namespace: 'shop', workload, kind: 'crash', problem: '4× exited with code 1', count: 4 },
   urgency: 'critical',
