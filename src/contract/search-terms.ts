@@ -27,6 +27,7 @@ export type SearchSort = (typeof SEARCH_SORTS)[number];
 
 /** What groups can be sorted by, besides a percentile such as p95. */
 export const STATISTICS = ['count', 'sum', 'avg', 'min', 'max'] as const;
+export const PATTERN_SORTS = ['count', 'bytes'] as const;
 
 /** The defaults and the highest values of the parameters. */
 export const SEARCH_PARAMETERS = {

@@ -1,4 +1,4 @@
-// Compares the top lines, distinct counts and shares of a logger with a naive scan of its model topics.
+// Compares the top lines, distinct counts, shares and bytes of a logger with a naive scan of its model topics.
 import assert from 'node:assert/strict';
 import * as fc from 'fast-check';
 import { quantityReaderOf } from '../../src/search/aggregate/measure.ts';
@@ -94,6 +94,37 @@ async function checkRanking(logger, topics, request, { field, isLowest, limit })
   assert.deepEqual([found.unit, found.measured, found.matches], [UNITS[kind], countOf(kind), matches.length]);
 }
 
+/** The entries by the JSON of their group's values. */
+function groupsOf(topics, request, fields) {
+  const expected = new Map();
+  for (const { entry } of scan(topics, request)) {
+    let groups = [[]];
+    for (const name of fields) {
+      const values = [...new Set(readerOf(name)(entry))];
+      groups = groups.flatMap((start) => (values.length > 0 ? values : [null]).map((one) => [...start, one]));
+    }
+    for (const key of groups.map((by) => JSON.stringify(by)))
+      expected.set(key, [...(expected.get(key) ?? []), entry]);
+  }
+  return expected;
+}
+
+async function checkBytes(logger, topics, request, { by: fields, timing }): Promise<void> {
+  const expected = groupsOf(topics, request, fields);
+  const output = { kind: 'stats', by: fields, field: null, percents: [], sort: 'bytes', limit: 1000, timing };
+  const { groups, stepMs } = await logger.search({ ...request, output });
+  assert.deepEqual(
+    groups.map(({ bytes }) => bytes),
+    Array.from(expected.values(), bytesIn).sort((a, b) => b - a),
+  );
+  for (const { by, count, bytes, buckets = [] } of groups) {
+    const entries = expected.get(JSON.stringify(by));
+    assert.deepEqual([count, bytes], [entries.length, bytesIn(entries)]);
+    for (const { time, bytes: inside } of buckets)
+      assert.equal(inside, bytesIn(entries.filter(({ timeMs }) => timeMs >= time && timeMs < time + stepMs)));
+  }
+}
+
 async function checkStats(logger, topics, request, stats): Promise<void> {
   const { matches } = queryOf(stats.share);
   const share = Share.of({ query: '', output: { kind: 'stats', ...stats } });
@@ -109,16 +140,7 @@ async function checkStats(logger, topics, request, stats): Promise<void> {
       ...(entries.length > 0 && hasShare(group) && { share: shareCount / entries.length }),
     };
   };
-  const expected = new Map();
-  for (const { entry } of scan(topics, request)) {
-    let groups = [[]];
-    for (const name of stats.by) {
-      const values = [...new Set(readerOf(name)(entry))];
-      groups = groups.flatMap((start) => (values.length > 0 ? values : [null]).map((one) => [...start, one]));
-    }
-    for (const key of groups.map((by) => JSON.stringify(by)))
-      expected.set(key, [...(expected.get(key) ?? []), entry]);
-  }
+  const expected = groupsOf(topics, request, stats.by);
   const output = { kind: 'stats', field: null, percents: [], limit: 1000, ...stats };
   const { groups, stepMs, exact } = await logger.search({ ...request, output });
   assert.deepEqual([groups.length, exact], [expected.size, true]);
@@ -141,10 +163,14 @@ async function checkStats(logger, topics, request, stats): Promise<void> {
   );
 }
 
+export const bytesIn = (entries): number =>
+  entries.reduce((sum, { line }) => sum + Buffer.byteLength(line), 0);
+
 /** `logger` must search `topics` as a list. */
 export async function checkQuestions(logger, topics, asked): Promise<void> {
   for (const { request, ranking, stats } of asked) {
     await checkRanking(logger, topics, request, ranking);
     await checkStats(logger, topics, request, stats);
+    await checkBytes(logger, topics, request, stats);
   }
 }

@@ -191,6 +191,9 @@ it('wrong parameters are named', async () => {
     ['search/stats?field=a&percentiles=101', /percentiles/],
     ['search/stats?field=a&sort=median', /p95/],
     ['search/stats?sort=max', /require the parameter "field"/],
+    ['search/patterns?sort=sum', /count or bytes/],
+    ['search/patterns?sort=bytes&since=1h&compare=1h', /cannot be combined/],
+    ['search/changes?sort=bytes', /sort/],
     ['search/fields?sample=0', /sample/],
   ])
     assert.match(assertProblem(await get(path), 'invalid-request').detail, detail);

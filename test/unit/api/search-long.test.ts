@@ -157,8 +157,10 @@ test('each aggregation reaches with its cursor what one request finds', async (t
     'values?field=ms&',
     'stats?field=ms&buckets=3&',
     'stats?distinct=ms&share=ms:>50&',
+    'stats?sort=bytes&buckets=3&',
     'fields?',
     'patterns?',
+    'patterns?sort=bytes&',
     'patterns?compare=1h&',
     'changes?',
   ]) {

@@ -18,6 +18,7 @@ import { FORMAT_LINES } from '../../support/format-lines.ts';
 import { indexed } from '../../support/search-block.ts';
 import { askerOf, history, live, loggerOf, RUNS, searched } from '../../support/search-engine.ts';
 import { ModelTopic, START_MS } from '../../support/search-model.ts';
+import { bytesIn } from '../../support/search-questions.ts';
 
 const seed = Number(process.env.SEARCH_SEED ?? 55);
 const json = JSON.stringify;
@@ -205,7 +206,7 @@ describe('families', () => {
 });
 
 describe('the patterns of a search', () => {
-  it('have the counts, trends and levels of a naive scan of their queries, with an index and without', () =>
+  it('have the counts, bytes, trends and levels of a naive scan of their queries, with an index and without', () =>
     fc.assert(
       fc.property(history, fc.array(searched, { minLength: 3, maxLength: 3 }), async (past, requests) => {
         const topic = new ModelTopic(past.partitions);
@@ -241,6 +242,20 @@ describe('the patterns of a search', () => {
               );
               assert.equal(shown.entry.level ?? undefined, highest);
             }
+            const { patterns } = await one.search({ ...request, output: outputOf({ sort: 'bytes' }) });
+            const entries = all.map(({ entry }) => entry);
+            const sizes = patterns.map(({ bytes }) => bytes);
+            assert.deepEqual(
+              sizes,
+              patterns
+                .map(({ query }) => queryOf(query))
+                .map(({ matches }) => bytesIn(entries.filter((entry) => matches(entry))))
+                .sort((a, b) => b - a),
+            );
+            assert.equal(
+              sizes.reduce((sum, size) => sum + size, 0),
+              bytesIn(entries),
+            );
             const [first] = found.patterns;
             if (first === undefined) continue;
             const query = `(${request.query || '*'}) AND NOT ${first.query}`;
@@ -319,6 +334,14 @@ describe('the patterns of a search', () => {
       patterns: whole.patterns.map(({ count, trend }) => ({ count, trend })),
     });
     assert.ok(parsed.callCount() < 1500, `${parsed.callCount()} records`);
+    // The lines of a pattern differ by at most one byte, so any sample comes close.
+    const [exact, estimated] = [
+      await search({ sort: 'bytes' }),
+      await search({ sort: 'bytes', timeoutMs: 0 }),
+    ];
+    assert.deepEqual([estimated.sampled, estimated.patterns.length], [true, 2]);
+    for (const [at, { count, bytes }] of exact.patterns.entries())
+      assert.ok(Math.abs(estimated.patterns[at].bytes - bytes) <= count);
     const compared = await search({ timeoutMs: 0, compared: { sinceMs: 0, untilMs: 5, lengthRatio: 1 } });
     assert.deepEqual([compared.exact, compared.sampled], [true, undefined]);
   });

@@ -1,4 +1,4 @@
-// The top lines by a field, distinct counts and shares: against a naive scan, and what they read and keep in memory.
+// The top lines by a field, distinct counts, shares and bytes: against a naive scan, and what they read and keep in memory.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import * as fc from 'fast-check';
@@ -13,7 +13,7 @@ import { checkQuestions, measuredBatches, questions } from '../../support/search
 const STATS = { kind: 'stats', by: [], field: null, percents: [], sort: 'count', limit: 10, timing: null };
 const RANKING = { kind: 'ranking', isLowest: false, limit: 3 };
 
-it(`all three are those of a naive scan, whatever the state of the index, seed ${SEED}`, () => {
+it(`all four are those of a naive scan, whatever the state of the index, seed ${SEED}`, () => {
   const past = fc.tuple(history, measuredBatches).map(([one, batches]) => ({ ...one, batches }));
   return fc.assert(
     fc.property(past, past, questions, async (one, other, asked) => {
@@ -89,6 +89,57 @@ describe('on indexed lines', () => {
     assert.deepEqual([top.matches, rowsOf(top).map(({ measure }) => measure)], [10, [390, 391, 392]]);
     const stats = await logger.search({ query: '', output: { ...STATS, distinct: 'ms', share: 'ms:<391' } });
     assert.partialDeepStrictEqual(stats.groups, [{ distinct: 10, shareCount: 1 }]);
+  });
+});
+
+describe('bytes', () => {
+  const BYTES = { ...STATS, by: ['level'], sort: 'bytes' };
+  const PATTERNS = {
+    kind: 'patterns',
+    limit: 9,
+    timing: { buckets: 4, span: [] },
+    compared: null,
+    sort: 'bytes',
+  };
+  const WARNINGS = Array(30).fill('WARN Größe 数 😀 überschritten');
+  const INFOS = Array(50).fill('INFO ok');
+  const sizeOf = (lines) => Buffer.byteLength(lines.join(''));
+  const bytesOf = ({ groups, patterns }) => (groups ?? patterns).map(({ bytes }) => bytes);
+
+  it('of a total come from the summaries, and over time from the rows of the index', async (t) => {
+    using logger = await indexedLines([...INFOS, ...WARNINGS]);
+    const { mock: ofRows } = t.mock.method(Statistics.prototype, 'takeRows');
+    for (const timing of [null, { buckets: 8, span: [] }]) {
+      const found = await logger.search({ query: '', output: { ...BYTES, timing } });
+      assert.deepEqual(
+        [bytesOf(found), found.readBytes, ofRows.callCount() > 0],
+        [[sizeOf(WARNINGS), sizeOf(INFOS)], 0, timing !== null],
+      );
+    }
+  });
+
+  it('are exact around 64 KiB, from where the index lacks the size of a line', async () => {
+    const errors = [65_534, 65_535, 65_536, 200_000].map((size) =>
+      `ERROR ${'é'.repeat(1000)} `.padEnd(size - 1000, 'x '),
+    );
+    using indexed = await indexedLines([...INFOS, ...errors, ...WARNINGS]);
+    using bare = loggerOf(indexed.topic);
+    for (const logger of [indexed, bare])
+      for (const output of [BYTES, { ...BYTES, timing: { buckets: 8, span: [] } }, PATTERNS]) {
+        const expected = [errors, WARNINGS, INFOS].map(sizeOf);
+        assert.deepEqual(bytesOf(await logger.search({ query: '', output })), expected);
+        assert.deepEqual(bytesOf(await logger.search({ query: 'level:error', output })), [expected[0]]);
+      }
+  });
+
+  it('decide which groups are kept when memory is short', () => {
+    const statistics = new Statistics({ ...BYTES, by: ['id'] });
+    const long = `id=long text=${'x'.repeat(500)}`;
+    statistics.take(entryOf(long, 0));
+    for (let n = 0; n < 200; n += 1) statistics.take(entryOf(`id=${n % 50} a=b`, 0));
+    statistics.shrink();
+    const { exact, groups } = statistics.result();
+    assert.deepEqual([exact, groups[0]], [false, { by: ['long'], count: 1, bytes: long.length }]);
   });
 });
 
