@@ -13,6 +13,10 @@ export const distinctErrorOf = (groups: import('../contract/search.ts').SearchSt
     .flatMap((group) => [group, ...(group.buckets ?? [])])
     .reduce((most, { distinctError = 0 }) => Math.max(most, distinctError), 0);
 
+/** The numbers that a sample or a memory limit makes inexact. */
+export const amountsIn = (rows: readonly { readonly bytes?: number }[]): string =>
+  rows[0]?.bytes === undefined ? 'counts' : 'counts and bytes';
+
 /** What it means that statistics are not `exact`. A group that was dropped and came back lacks its other records, which moves its share either way. */
 export const inexactText = (groups: import('../contract/search.ts').SearchStats['groups']) =>
-  `counts may be too low${groups.some(({ share }) => share !== undefined) ? ', and shares too high or too low' : ''}`;
+  `${amountsIn(groups)} may be too low${groups.some(({ share }) => share !== undefined) ? ', and shares too high or too low' : ''}`;

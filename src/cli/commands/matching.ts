@@ -114,10 +114,10 @@ const ALL_PODS = `${PODS_TOPIC}*`;
 
 /** Undefined for the client's own topic. */
 async function topicsOf(
-  context: CommandContext<MatchOptions>,
+  context: CommandContext<MatchOptions & { allNamespaces?: true }>,
   selectsPods: boolean,
 ): Promise<readonly string[] | undefined> {
-  const { allTopics, topic: named, fromCluster } = context.invocation.options;
+  const { allTopics, allNamespaces = false, topic: named, fromCluster } = context.invocation.options;
   if (allTopics) return ['*'];
   if (named !== undefined) return named.length === 1 && TOPIC_NAME.test(named[0] ?? '') ? undefined : named;
   if (fromCluster !== undefined)
@@ -150,10 +150,11 @@ async function topicsOf(
     // Prefixes, since such a topic comes and goes with its lines.
     return [...shared, ...names.map((name) => `${name}*`)];
   }
+  const wantsOnlyPods = behaviour.followsKubectl || allNamespaces;
   if (podNamespaces.length === 0 && ofPods.some(({ name }) => isRemoteTopic(name)))
-    return behaviour.followsKubectl ? [ALL_PODS, REMOTE_TOPICS] : ['*'];
-  if (isByNamespace) return [behaviour.followsKubectl ? ALL_PODS : '*'];
-  return selectsPods && hasPods ? shared : undefined;
+    return wantsOnlyPods ? [ALL_PODS, REMOTE_TOPICS] : ['*'];
+  if (isByNamespace) return [wantsOnlyPods ? ALL_PODS : '*'];
+  return (selectsPods || allNamespaces) && hasPods ? shared : undefined;
 }
 
 /** The namespace may be misspelt, which only a search of the others shows. Rejects if the right is missing, which a prefix would hide. */

@@ -138,6 +138,53 @@ describe("dlog on pods' logs", () => {
     assert.match(String(notes), /estimates from a sample/);
   });
 
+  it('--sort bytes finds the workload and the message that write the most', async () => {
+    const printed = async (...args) => (await dlog(args)).output;
+    const flood = ['-n', 'shop', 'deploy/mailer'];
+    const [pattern, second] = JSON.parse(
+      await printed('patterns', ...flood, '--sort', 'bytes', '--json'),
+    ).patterns;
+    const lines = await printed('search', ...flood, second.query, '--plain', '--all');
+    // The line ends do not count.
+    assert.equal(second.bytes, Buffer.byteLength(lines) - second.count);
+
+    const stats = await onScreen('stats', '-A', '--by', 'workload', '--sort', 'bytes');
+    const patterns = await onScreen('patterns', ...flood, '--sort', 'bytes');
+    assert.match(stats.text, /^workload +COUNT +BYTES +BYTES PER .*\n\S+ +[\d,]+ +[\d.]+kB /);
+    assert.match(
+      patterns.text,
+      new RegExp(`^COUNT +BYTES .*\\n[\\d,]+ +${Math.round(pattern.bytes / 1000)}kB +WARN`),
+    );
+    for (const { notes } of [stats, patterns]) assert.match(String(notes), /as written, before compression/);
+    assert.doesNotMatch(String((await dlog(['stats', '-A'])).notes), /compression/);
+    await assert.rejects(dlog(['patterns', '--changed', '--sort', 'bytes']), /cannot be used with/);
+  });
+
+  it('-A searches the pod logs, whether the namespaces share a topic or not', async (t) => {
+    const { mock } = t.mock.method(LogClient.prototype, 'searchStats', () =>
+      Promise.reject(new Error('asked')),
+    );
+    const shared = ['main', 'pods'].map((name) => ({ name, settings: {} }));
+    const lists = [shared, [...shared, { name: 'pods.shop', settings: { 'budget.topic': 'pods' } }]];
+    t.mock.method(LogClient.prototype, 'topics', async () => lists[mock.callCount()]);
+    for (const _ of lists) await runInProcess(['stats', '-A', '--url', url]).done;
+    assert.deepEqual(
+      mock.calls.map(({ arguments: [{ topics }] }) => topics),
+      [['main', 'pods'], ['pods*']],
+    );
+  });
+
+  it('bytes from a sample are marked as estimates', async (t) => {
+    const args = ['patterns', 'deploy/mailer', '--sort', 'bytes'];
+    const found = JSON.parse((await dlog([...args, '--json'])).output);
+    t.mock.method(LogClient.prototype, 'searchPatterns', async () => ({
+      ...found,
+      sampled: true,
+      exact: false,
+    }));
+    assert.match(String((await dlog(args)).notes), /counts and bytes are estimates/);
+  });
+
   it('a flood is one pattern, and hiding it leaves its cause', async () => {
     const warnings = ['-n', 'shop', 'deploy/mailer', 'level:warn'];
     const [flood] = JSON.parse((await dlog(['patterns', ...warnings, '--json'])).output).patterns;
