@@ -1,6 +1,7 @@
 // The tools of dlog mcp. Each runs dlog's own commands, so agents and people get the same answer.
 import * as z from 'zod';
 import type { FoundRecord, SearchPage } from '../../client/index.ts';
+import { PATTERN_SORTS } from '../../contract/search.ts';
 import { noteDeletion, noteHints, noteNoMatch, quoted, type SearchContext } from '../commands/matching.ts';
 import { searchOf } from '../commands/page.ts';
 import { patterns } from '../commands/patterns.ts';
@@ -92,7 +93,9 @@ export const TOOLS: Readonly<Record<string, Tool>> = {
       field: text('The field to measure'),
       distinct: text('Counts the different values of this field'),
       share: text('A second query, such as status:>=500. Gives the share of lines that match it too'),
-      sort: text('count, sum, avg, min, max, distinct, share, or a percentile such as p95'),
+      sort: text(
+        'count, bytes (of the lines as written, before compression), sum, avg, min, max, distinct, share, or a percentile such as p95',
+      ),
       buckets: z
         .int()
         .min(1)
@@ -101,6 +104,13 @@ export const TOOLS: Readonly<Record<string, Tool>> = {
         .optional(),
     }),
     commands: ['stats'],
+  },
+  patterns: {
+    description: 'Groups lines by their message, to find the messages with the most lines or bytes.',
+    input: SCOPE.extend({
+      sort: text(`${PATTERN_SORTS.join(' or ')} (of the lines as written, before compression)`),
+    }),
+    commands: ['patterns'],
   },
 };
 

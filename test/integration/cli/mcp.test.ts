@@ -90,11 +90,14 @@ test('dlog mcp', async (t) => {
   for (const body of await podLogRequests(endMs)) await collect(body);
   const ago = (seconds: number): string => new Date(endMs - 1000 * seconds).toISOString();
 
-  await t.test('offers six tools that only read', async () => {
+  await t.test('offers seven tools that only read', async () => {
     const { tools } = await client.listTools();
     assert.deepEqual(
       tools.map(({ name, annotations }) => [name, annotations.readOnlyHint]),
-      ['trouble', 'changes', 'sources', 'search', 'context', 'statistics'].map((name) => [name, true]),
+      ['trouble', 'changes', 'sources', 'search', 'context', 'statistics', 'patterns'].map((name) => [
+        name,
+        true,
+      ]),
     );
     assert.equal(tools[3].inputSchema.properties.since.default, '1h');
     // llama.cpp cannot compile these.
@@ -120,6 +123,7 @@ test('dlog mcp', async (t) => {
       ['search', { since: '1m', until: '1h' }],
       ['search', { namespace: 'No Name' }],
       ['statistics', { sort: 'p95' }],
+      ['patterns', { sort: 'p95' }],
     ] as const) {
       const [, notes] = (await call(name, input)).split('\nNotes:');
       assert.match(notes, /`(limit|since|sort|namespace)`/);
@@ -169,6 +173,15 @@ test('dlog mcp', async (t) => {
     const wanted = { query: 'level:error KeyError', distinct: 'workload', share: 'workload:=cart' };
     const { errors } = POD_LOGS.rollout;
     assert.match(await call('statistics', wanted), new RegExp(`^\\| ${errors} +1 +${errors} +100%$`, 'm'));
+  });
+
+  await t.test('statistics and patterns sort by bytes, and say what those are', async () => {
+    const wanted = { topic: 'orders', sort: 'bytes' };
+    const answers = [await call('statistics', wanted), await call('patterns', wanted)];
+    for (const answer of answers)
+      assert.match(answer, /^\| COUNT +BYTES.*\n\| 1 +11B\b.*as written, before compression/ms);
+    const flood = await call('patterns', { query: 'workload:mailer', sort: 'bytes', limit: 1 });
+    assert.match(flood, /^\| [\d,]+ +[\d.]+kB +WARN/m);
   });
 
   await t.test('a cursor goes on without a gap', async () => {
