@@ -18,7 +18,7 @@ export interface View {
   sort: string;
   /** `lines`, `patterns` or `statistics`. */
   show: string;
-  /** What the chart shows: `count`, `share`, or a statistic of `field` such as `p95` or `distinct`. */
+  /** What the chart shows: `count`, `bytes`, `share`, or a statistic of `field` such as `p95` or `distinct`. `bytes` also sorts the patterns. */
   stat: string;
   field: string;
   /** The query whose share of the matches is shown. */
@@ -68,7 +68,8 @@ export function viewIn(search: string): View {
   for (const name of NAMES) view[name] = given.get(name) || DEFAULTS[name];
   view.topic = list('topic').join();
   if (!TABS.includes(view.show)) view.show = DEFAULTS.show;
-  if ((view.stat === 'share' ? view.share : view.field) === '') view.stat = 'count';
+  if (view.stat === 'bytes') view.field = '';
+  else if ((view.stat === 'share' ? view.share : view.field) === '') view.stat = 'count';
   if (view.stat !== 'share') view.share = view.among = '';
   if (!isRanked(view)) view.sort = '';
   else if (view.sort === '') view.order = DEFAULTS.order;

@@ -54,3 +54,34 @@ test('the slowest lines, distinct values and shares, each kept in the link', asy
   );
   assert.deepEqual(errors, []);
 });
+
+test('bytes lead from a service to its message, and are kept in the link', async (t) => {
+  const browser = await startBrowser(t);
+  const loggers = await Loggers.start(t, { consulUrls: (await testConsul(t)).urls, count: 1 });
+  const [api] = loggers.apis;
+  const long = `service=mail msg=bounced body=${'é'.repeat(985)}`;
+  const short = 'service=cart msg=paid';
+  const body = [long, short, short, short].join('\n');
+  assert.equal((await fetch(`${api}/api/v1/lines`, { method: 'POST', body })).status, 200);
+  const { page, errors } = await openPage(browser, `${api}/?show=statistics&by=service`, {}, '#statistics');
+
+  await page.locator('#chart-stat').selectOption('bytes');
+  await page.reload();
+  await has(page, CELLS, ['mail', '1', '2.0 kB', 'cart', '3', '63 B']);
+  await has(page, '#levels .quiet', ['2.0 kB', '63 B']);
+  assert.match(await page.locator('#statistics-note').innerText(), /as written, before compression/);
+  assert.match(await download(page, 'csv'), /"service","count","bytes"\r\n"mail",1,2000\r\n"cart",3,63\r\n$/);
+
+  const numbers = '#patterns-others .number';
+  await press(page, 'Patterns');
+  await has(page, numbers, ['2.0 kB1 line', '63 B3 lines']);
+  assert.match(await page.locator('#patterns-note').innerText(), /as written, before compression/);
+  assert.match(await download(page, 'csv'), /,"bytes"\r\n"bounced",1,.*,2000\r\n"paid",3,.*,63\r\n$/);
+  await assertAccessible(page);
+  await press(page, 'Sort by lines');
+  await has(page, numbers, ['3', '1']);
+  await press(page, 'Sort by bytes');
+  await page.reload();
+  await has(page, numbers, ['2.0 kB1 line', '63 B3 lines']);
+  assert.deepEqual(errors, []);
+});

@@ -14,6 +14,7 @@ import { Histogram } from './histogram.tsx';
 
 const STATISTIC_NAMES = {
   count: 'Count',
+  bytes: 'Bytes written',
   sum: 'Sum',
   avg: 'Average',
   min: 'Minimum',
@@ -139,6 +140,7 @@ function Choices() {
           </option>
         ))}
       </select>
+      {stat === 'bytes' && <span class="quiet">before compression</span>}
       {stat === 'share' && (
         <>
           <QueryField

@@ -1,16 +1,18 @@
 // The table of patterns, below the changes that the loggers have found.
+import type { ComponentChildren } from 'preact';
 import type { SearchChange, SearchPattern } from '../../contract/search.ts';
 import { inOrder, withoutColours } from '../../display/line.ts';
 import { draft } from '../address.ts';
-import { count, span } from '../format.ts';
+import { count, counted, size, span } from '../format.ts';
 import { ViewButton } from '../parts/buttons.tsx';
+import { focusSoon } from '../parts/hooks.ts';
 import { Head, Scroll } from '../parts/tables.tsx';
 import { Pod, ShortLine } from '../parts/text.tsx';
 import { hasSeveralClusters, search, summaries } from '../search/current.ts';
 import { changesTitleOf, patternsNoteOf } from '../search/patterns.ts';
 import { nameOf } from '../search/trouble.ts';
 import { withTerm } from '../text/filters.ts';
-import { addressOf } from '../view.ts';
+import { addressOf, type View } from '../view.ts';
 
 type Entry = Omit<SearchPattern, 'change'> & Partial<SearchChange>;
 
@@ -21,6 +23,7 @@ export function Patterns() {
   const { patterns, changes, outdated, ending, error, work } = summaries.value;
   const [found, compared] = [patterns.value, changes.value];
   const changed = typeof compared === 'string' ? null : compared;
+  const isByBytes = found?.patterns[0]?.bytes !== undefined;
   const isSearching =
     outdated.value.includes('patterns') &&
     !error.value &&
@@ -32,7 +35,7 @@ export function Patterns() {
       <table id="patterns" hidden={!found?.patterns.length && !changed?.changes.length}>
         <thead>
           <tr>
-            <Head class="number">Lines</Head>
+            <Head class="number">{isByBytes ? 'Written' : 'Lines'}</Head>
             <Head>Trend</Head>
             <Head>Level</Head>
             <Head>Pattern and example</Head>
@@ -48,7 +51,9 @@ export function Patterns() {
           ))}
         </tbody>
         <tbody id="patterns-others">
-          <Heading text="All messages, the most frequent first" />
+          <Heading text={`All messages, the most ${isByBytes ? 'bytes' : 'frequent'} first`}>
+            <SortButton isByBytes={isByBytes} />
+          </Heading>
           {found?.patterns.map((one) => (
             <Pattern key={one.query} entry={one} stepMs={found.stepMs} />
           ))}
@@ -61,17 +66,45 @@ export function Patterns() {
   );
 }
 
-const Heading = ({ text }: { text: string }) => (
+const Heading = ({ text, children }: { text: string; children?: ComponentChildren }) => (
   <tr class="heading">
     <th scope="rowgroup" colSpan={COLUMNS}>
       {text}
+      {children}
     </th>
   </tr>
 );
 
+/** The order follows the chart's statistic, so that bytes stay chosen on the way from a workload to its messages. */
+function SortButton({ isByBytes }: { isByBytes: boolean }) {
+  const label = isByBytes ? 'Sort by lines' : 'Sort by bytes';
+  function change(): Partial<View> {
+    // The table is hidden while it loads, and would take the keyboard's focus with it.
+    focusSoon('#patterns-scroll');
+    return { stat: isByBytes ? 'count' : 'bytes' };
+  }
+  return (
+    <ViewButton label={label} class="action" change={change}>
+      {label}
+    </ViewButton>
+  );
+}
+
 /** `earlierMs` is the start of the period that has the lines of a stopped pattern. */
 function Pattern({ entry, stepMs, earlierMs = 0 }: { entry: Entry; stepMs: number; earlierMs?: number }) {
-  const { pattern, query, count: lines, level, trend, example, before, change, workloads, cause } = entry;
+  const {
+    pattern,
+    query,
+    count: lines,
+    bytes,
+    level,
+    trend,
+    example,
+    before,
+    change,
+    workloads,
+    cause,
+  } = entry;
   const parts = inOrder(pattern || '(empty)')
     .split(MASK)
     .flatMap((part, at) => [at > 0 && <span class="mask">{MASK}</span>, part]);
@@ -84,7 +117,8 @@ function Pattern({ entry, stepMs, earlierMs = 0 }: { entry: Entry; stepMs: numbe
   return (
     <tr>
       <td class="number">
-        {count(lines)}
+        {bytes === undefined ? count(lines) : size(bytes)}
+        {bytes !== undefined && <span class="more">{counted(lines, 'line')}</span>}
         {change && (
           <span class="more change">{change === 'new' ? change : `${change}, was ${count(before)}`}</span>
         )}

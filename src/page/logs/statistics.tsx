@@ -117,6 +117,7 @@ interface AmountProps {
 function Amount({ name, amount, group, filters, unit, view: { by, field, share, among } }: AmountProps) {
   if (amount === null || name === 'count') return count(amount);
   if (name === 'distinct') return `${group.distinctError ? '~' : ''}${count(amount)}`;
+  if (name === 'bytes') return measure(amount, 'bytes');
   if (name === 'share') return shareText(amount);
   const isMatching = name === 'matching';
   const text = isMatching ? count(amount) : measure(amount, unit);

@@ -1,5 +1,6 @@
 // The matches grouped by their message, and the changes that the loggers have found among them.
 import type { SearchChanges, SearchPatterns } from '../../contract/search.ts';
+import { amountsIn } from '../../display/shares.ts';
 import { messageOf } from '../api.ts';
 import { count, counted, moment } from '../format.ts';
 import type { Table } from '../text/csv.ts';
@@ -7,6 +8,7 @@ import { deletedBefore, noMatchText, shortfallNote, shortfallOf } from './covera
 import { isChoosingPattern } from './reading.ts';
 import { type Loading, type Scope, wholeSummaryOf } from './requests.ts';
 import type { Summaries } from './state.ts';
+import { BYTES_NOTE } from './statistics.ts';
 
 const WANTED = { limit: 100, buckets: 64 };
 /** Changes read two periods, so they are renewed less often than the patterns, and the less often the longer they take. */
@@ -20,6 +22,8 @@ export async function loadChanges(summaries: Summaries, scope: Scope, loading: L
   if (
     scope.show !== 'patterns' ||
     scope.since === 'all' ||
+    // Changes have no bytes, and would push the largest patterns off the screen.
+    scope.stat === 'bytes' ||
     (isRenewed && Date.now() < summaries.changesDueMs)
   )
     return;
@@ -45,7 +49,8 @@ export async function loadPatterns({ patterns }: Summaries, scope: Scope, loadin
     // A row must not move away under the pointer that is about to hide it.
     if (!(loading.isRenewed && isChoosingPattern())) patterns.value = answer;
   };
-  show(await wholeSummaryOf('patterns', scope, WANTED, loading, show));
+  const wanted = { ...WANTED, ...(scope.stat === 'bytes' && { sort: 'bytes' }) };
+  show(await wholeSummaryOf('patterns', scope, wanted, loading, show));
 }
 
 /**
@@ -55,6 +60,7 @@ export async function loadPatterns({ patterns }: Summaries, scope: Scope, loadin
 export function patternsTable({ patterns }: SearchPatterns, changes: SearchChanges['changes']): Table {
   const changesOf = Map.groupBy(changes, ({ pattern }) => pattern);
   const wholeOf = new Map(patterns.map((one) => [one.pattern, one]));
+  const hasBytes = patterns[0]?.bytes !== undefined;
   const rows = [...new Set([...changesOf.keys(), ...wholeOf.keys()])].map((pattern) => {
     const parts = changesOf.get(pattern) ?? [];
     const whole = wholeOf.get(pattern);
@@ -72,9 +78,11 @@ export function patternsTable({ patterns }: SearchPatterns, changes: SearchChang
       (parts[0] ?? whole)?.example.line ?? null,
       texts('cause'),
       sum('count'),
+      ...(hasBytes ? [whole?.bytes ?? null] : []),
     ];
   });
-  return [['pattern', 'count', 'before', 'change', 'level', 'query', 'example', 'cause', 'changed'], ...rows];
+  const heads = ['pattern', 'count', 'before', 'change', 'level', 'query', 'example', 'cause', 'changed'];
+  return [[...heads, ...(hasBytes ? ['bytes'] : [])], ...rows];
 }
 
 export function changesTitleOf(answer: SearchChanges | string): string {
@@ -91,14 +99,16 @@ export function changesTitleOf(answer: SearchChanges | string): string {
 
 export function patternsNoteOf(answer: SearchPatterns): string {
   const { patterns, patternCount, exact, sampled, matches, complete } = answer;
+  const hasBytes = patterns[0]?.bytes !== undefined;
   return [
     complete && matches === 0 && noMatchText(answer.hints),
+    hasBytes && BYTES_NOTE,
     patternCount > patterns.length &&
       `These are the first ${patterns.length} of ${count(patternCount)} patterns.`,
     !complete && shortfallNote(answer),
     sampled &&
-      'Counts are estimates from a sample, and rare patterns may be missing. Narrow the search to get exact counts.',
-    !exact && !sampled && 'There were too many patterns, so counts may be too low.',
+      `${hasBytes ? 'Counts and bytes' : 'Counts'} are estimates from a sample, and rare patterns may be missing. Narrow the search to get exact counts.`,
+    !exact && !sampled && `There were too many patterns, so ${amountsIn(patterns)} may be too low.`,
   ]
     .filter(Boolean)
     .join(' ');

@@ -104,19 +104,31 @@ export function plotOfCounts(answer: SearchCounts, by: string): Plot {
 
 /** `stat`: such as `avg` or `p95`. */
 export function statisticIn(measures: Omit<SearchStats['groups'][number], 'by'>, stat: string) {
-  const { count: records, sum, avg, min, max, distinct, shareCount: matching, share, percentiles } = measures;
-  const named = { count: records, sum, avg, min, max, distinct, matching, share };
+  const {
+    count: records,
+    bytes,
+    sum,
+    avg,
+    min,
+    max,
+    distinct,
+    shareCount: matching,
+    share,
+    percentiles,
+  } = measures;
+  const named = { count: records, bytes, sum, avg, min, max, distinct, matching, share };
   return named[stat as keyof typeof named] ?? percentiles?.[stat.slice(1)] ?? null;
 }
 
 /** What /search/stats must compute for a statistic. */
 export function parametersFor({ stat, field, share }: Statistic): Record<string, string> {
-  if (stat === 'count') return {};
+  if (stat === 'count' || stat === 'bytes') return {};
   if (stat === 'share') return { share };
   return stat === 'distinct' ? { distinct: field } : { field, percentiles: PERCENTILES.join() };
 }
 
 export function titleOf({ stat, field, share }: Statistic) {
+  if (stat === 'bytes') return 'bytes written';
   if (stat === 'share') return `share of ${share}`;
   return stat === 'distinct' ? `distinct values of ${field}` : `${stat} of ${field}`;
 }
@@ -134,7 +146,8 @@ export function plotOfStatistics(answer: SearchStats, wanted: Statistic & { by: 
     return total === null ? [] : [{ ...looks, values, total, isEstimate: distinctErrorOf([group]) > 0 }];
   });
   const times = groups[0]?.buckets?.map(({ time }) => time) ?? [];
-  const format = stat === 'share' ? shareText : (value: number) => measure(value, unit);
+  const format =
+    stat === 'share' ? shareText : (value: number) => measure(value, stat === 'bytes' ? 'bytes' : unit);
   return {
     stepMs,
     times,

@@ -22,9 +22,13 @@ export const THRESHOLDS = [...PERCENTILES.map((percent) => `p${percent}`), 'max'
 export const MEASURES = ['sum', 'avg', 'min', ...THRESHOLDS];
 /** The columns after the count, for the statistics that need no numeric field. */
 const COUNTED: Readonly<Record<string, readonly string[]>> = {
+  bytes: ['bytes'],
   distinct: ['distinct'],
   share: ['matching', 'share'],
 };
+
+/** Compression differs between workloads, so the largest writer may not take the most space. */
+export const BYTES_NOTE = 'Bytes are as written, before compression. The Topics view shows the stored size.';
 
 /** The names of the numeric fields. The query's named groups come first, and are offered before a long search has found their type. */
 export function measurable(q: string, fields: Fields): string[] {
@@ -107,12 +111,13 @@ export function statisticsTable({ groups, unit }: SearchStats, view: View): Tabl
   ];
 }
 
-export function statisticsNoteOf(answer: SearchStats, { among }: View): string {
+export function statisticsNoteOf(answer: SearchStats, { among, stat }: View): string {
   const { groups, groupCount, exact, percentileError, complete, matches } = answer;
   const distinctError = distinctErrorOf(groups);
   return [
     among !== '' && `Only the lines that match ${inOrder(among)} are counted.`,
     complete && matches === 0 && noMatchText(answer.hints),
+    stat === 'bytes' && groups.length > 0 && BYTES_NOTE,
     groupCount > groups.length && `These are the first ${groups.length} of ${count(groupCount)} groups.`,
     !exact && `There were too many groups, so ${inexactText(groups)}.`,
     !complete && shortfallNote(answer),
