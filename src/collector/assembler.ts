@@ -3,6 +3,7 @@ import type { Part, Stream } from './format.ts';
 import { Joiner } from './join.ts';
 import type { Line } from './line.ts';
 import { PrivateKeys } from './private-keys.ts';
+import type { RateLimit } from './rate-limit.ts';
 import { type Stamp, textOf, UnfinishedLine } from './unfinished.ts';
 
 export interface RecordListener {
@@ -11,6 +12,8 @@ export interface RecordListener {
   mask(text: string): string;
   /** Sees each line before it is joined. */
   keeps(stream: Stream, text: string): boolean;
+  /** Sees each record before it counts towards a limit. */
+  wants(record: Line): boolean;
   onRecord(stream: Stream, record: Line): void;
 }
 
@@ -25,6 +28,7 @@ export class Assembler {
   readonly #stream: Stream;
   readonly #listener: RecordListener;
   readonly #joiner: Joiner | null;
+  readonly #limit: RateLimit | null;
   readonly #keys: PrivateKeys | null;
   /** The end of the latest line that may have been part of a private key. */
   #keyEnd = 0;
@@ -32,9 +36,16 @@ export class Assembler {
   readonly #latest = { seconds: 0, nanos: 0, readMs: 0 };
   #unfinished: UnfinishedLine | null = null;
 
-  constructor(stream: Stream, joins: boolean, isInKey: boolean, listener: RecordListener) {
+  constructor(
+    stream: Stream,
+    joins: boolean,
+    isInKey: boolean,
+    listener: RecordListener,
+    limit: RateLimit | null = null,
+  ) {
     this.#stream = stream;
     this.#listener = listener;
+    this.#limit = limit;
     this.#joiner = joins ? new Joiner((record) => this.#pass(record)) : null;
     this.#keys = listener.masksKeys ? new PrivateKeys(isInKey, (text) => listener.mask(text)) : null;
   }
@@ -44,7 +55,11 @@ export class Assembler {
   }
 
   get heldFrom(): number {
-    return Math.min(this.#unfinished?.first.start ?? Infinity, this.#joiner?.heldFrom ?? Infinity);
+    return Math.min(
+      this.#unfinished?.first.start ?? Infinity,
+      this.#joiner?.heldFrom ?? Infinity,
+      this.#limit?.heldFrom(this.#stream) ?? Infinity,
+    );
   }
 
   get heldChars(): number {
@@ -88,6 +103,12 @@ export class Assembler {
     this.#joiner?.flush();
   }
 
+  /** Ends the way of a record, which a restart then skips. */
+  settle(record: Line, isKept: boolean): void {
+    this.passedEnd = record.end;
+    if (isKept) this.#listener.onRecord(this.#stream, record);
+  }
+
   #cut(unfinished: UnfinishedLine, mayWait: (part: Stamp) => boolean): void {
     const [line, rest] = unfinished.cut(mayWait, (text) => this.#listener.mask(text));
     this.#unfinished = rest;
@@ -106,7 +127,10 @@ export class Assembler {
   }
 
   #pass(record: Line): void {
-    this.passedEnd = record.end;
-    this.#listener.onRecord(this.#stream, record);
+    const limit = this.#limit;
+    const isWanted = this.#listener.wants(record);
+    if (limit !== null && isWanted) limit.add(this.#stream, record);
+    // The position must stay before the records that wait.
+    else if (limit === null || limit.heldFrom(this.#stream) === Infinity) this.settle(record, isWanted);
   }
 }

@@ -3,7 +3,8 @@
 import { Assembler, type RecordListener } from './assembler.ts';
 import type { Files } from './files.ts';
 import { LINE_FEED, type Part, parsePart, STDERR, STDOUT, type Stream, secondsOfHead } from './format.ts';
-import type { Time } from './line.ts';
+import { msOf, type Time } from './line.ts';
+import { type Allowance, type Dropped, RateLimit } from './rate-limit.ts';
 import { type Chunk, type Loss, type Place, Rotations } from './rotations.ts';
 
 export interface Position extends Place {
@@ -13,9 +14,14 @@ export interface Position extends Place {
   readonly seconds: number;
   /** The streams that continue inside a private key, if any. */
   readonly inKey?: readonly Stream[];
+  /** Only under a limit. */
+  readonly allowance?: Allowance;
 }
 
 export interface Listener extends RecordListener {
+  /** Undefined without a limit. */
+  readonly bytesPerMinute?: number | undefined;
+  onDropped(dropped: Dropped): void;
   /** The time is that of a line, and not the present: a new namespace with the same name must not get the notice. */
   onLoss(loss: Loss, time: Time): void;
 }
@@ -29,6 +35,7 @@ export class Container {
   readonly #saved: Position | undefined;
   readonly #listener: Listener;
   readonly #streams: readonly [Assembler, Assembler];
+  readonly #limit: RateLimit | null;
   #latest: Time;
   /** Null after a line in several parts. */
   #previousStream: Stream | null = null;
@@ -43,8 +50,17 @@ export class Container {
     this.#rotations = new Rotations(files, path, saved ?? { files: [] });
     this.#saved = saved;
     this.#listener = listener;
+    // A limit that was removed may still owe a notice.
+    const perMinute = listener.bytesPerMinute ?? (saved?.allowance?.dropped && Number.MAX_SAFE_INTEGER);
+    this.#limit =
+      perMinute === undefined
+        ? null
+        : new RateLimit(perMinute, saved?.allowance, {
+            onDecided: (stream, record, isKept) => this.#streams[stream].settle(record, isKept),
+            onDropped: (dropped) => listener.onDropped(dropped),
+          });
     const assemblerOf = (stream: Stream): Assembler =>
-      new Assembler(stream, joins, saved?.inKey?.includes(stream) ?? false, listener);
+      new Assembler(stream, joins, saved?.inKey?.includes(stream) ?? false, listener, this.#limit);
     this.#streams = [assemblerOf(STDOUT), assemblerOf(STDERR)];
     this.#latest = { seconds: saved?.seconds ?? 0, nanos: 0 };
   }
@@ -54,12 +70,13 @@ export class Container {
   }
 
   get heldChars(): number {
-    return this.#streams[STDOUT].heldChars + this.#streams[STDERR].heldChars;
+    return this.#streams[STDOUT].heldChars + this.#streams[STDERR].heldChars + (this.#limit?.heldChars ?? 0);
   }
 
   /** Returns whether it needs a turn. */
   poll(nowMs: number): boolean {
-    return this.#rotations.poll(nowMs) || this.#rotations.losses.length > 0 || this.#heldFrom < Infinity;
+    const isHolding = this.#heldFrom < Infinity || this.#limit?.owesNotice === true;
+    return this.#rotations.poll(nowMs) || this.#rotations.losses.length > 0 || isHolding;
   }
 
   /** Reads one chunk. Returns false at the end of what is written. `isGone` means that nothing more will be. */
@@ -72,12 +89,14 @@ export class Container {
     for (const stream of this.#streams)
       if (chunk !== null) stream.idle((part) => msOf(this.#latest) - msOf(part));
       else if (!this.#rotations.isRotating) stream.idle(({ readMs }) => nowMs - readMs);
+    if (chunk === null) this.#limit?.idle(nowMs);
     return chunk !== null;
   }
 
-  /** Passes on the records that wait for a stack trace, and with `partsToo` also unfinished lines. */
+  /** Passes on the records that wait for a stack trace or under a limit, and with `partsToo` also unfinished lines. */
   flush(partsToo: boolean): void {
     for (const stream of this.#streams) stream.flush(partsToo);
+    this.#limit?.flush();
   }
 
   /** For a container whose files are gone and read to their ends. */
@@ -94,7 +113,8 @@ export class Container {
   /** Valid together with all records and losses that the listener has got when this returns. */
   position(): Position {
     this.#reportLosses();
-    if (!this.#rotations.isFound && this.#saved !== undefined) return this.#saved;
+    const limited = this.#limit && { allowance: this.#limit.saved };
+    if (!this.#rotations.isFound && this.#saved !== undefined) return { ...this.#saved, ...limited };
     const from = Math.min(this.#rotations.end, this.#heldFrom, this.#long?.start ?? Infinity);
     const [stdout, stderr] = this.#streams;
     const inKey = ([STDOUT, STDERR] as const).filter((stream) => this.#streams[stream].isInKey);
@@ -103,6 +123,7 @@ export class Container {
       unreadBytes: this.#rotations.unreadBytes + this.heldChars,
       seconds: this.#lossTime.seconds,
       ...(inKey.length > 0 && { inKey }),
+      ...limited,
     };
   }
 
@@ -178,5 +199,3 @@ export class Container {
     return isPiece && part !== null ? { ...part, isLast: false } : part;
   }
 }
-
-const msOf = ({ seconds, nanos }: Time): number => seconds * 1000 + nanos / 1e6;

@@ -2,6 +2,7 @@
 import { messageOf } from '../errors.ts';
 import { ConfigError } from '../lib/settings.ts';
 import type { ShippingMetrics } from '../shipping/metrics.ts';
+import { matchesAny, type Settings } from '../shipping/settings.ts';
 import type { Policy } from './source.ts';
 
 const CLASS = String.raw`(?:\.\*)?\[\^?\]?(?:\[:\^?[a-z]+:\]|\\.|[^\]\\])*\]\+?(?:\.\*)?`;
@@ -10,24 +11,30 @@ const ONLY_CLASSES = String.raw`^(?:\(\?[a-zA-Z]+\))?${CLASS}(?:\|${CLASS})*$`;
 
 /** Throws a ConfigError for bad expressions. */
 export async function matcherOf(
-  sources: readonly string[],
+  entries: Settings['excludeLines'],
   metrics?: Pick<ShippingMetrics, 'excludedBy'>,
-): Promise<Policy['isExcluded']> {
-  if (sources.length === 0) return () => false;
+): Promise<Policy['excludedIn']> {
+  if (entries.length === 0) return () => () => false;
   const { Expression } = await import('../regexp/expression.ts');
   const onlyClasses = new Expression(ONLY_CLASSES);
-  const filters = sources.map((source) => {
+  const filters = entries.map((entry) => {
+    const { expression: source, namespaces = ['*'] } =
+      typeof entry === 'string' ? { expression: entry } : entry;
     if (onlyClasses.test(source)) throw new ConfigError([classProblemOf(source)]);
     try {
-      return { expression: new Expression(source), dropped: metrics?.excludedBy(source) ?? { lines: 0 } };
+      const expression = new Expression(source);
+      return { expression, namespaces, dropped: metrics?.excludedBy(source) ?? { lines: 0 } };
     } catch (error) {
       throw new ConfigError([`collector.excludeLines must be RE2 expressions: ${messageOf(error)}`]);
     }
   });
-  return (text) => {
-    const filter = filters.find(({ expression }) => expression.test(text));
-    if (filter !== undefined) filter.dropped.lines += 1;
-    return filter !== undefined;
+  return (namespace) => {
+    const own = filters.filter(({ namespaces }) => matchesAny(namespaces, namespace));
+    return (text) => {
+      const filter = own.find(({ expression }) => expression.test(text));
+      if (filter !== undefined) filter.dropped.lines += 1;
+      return filter !== undefined;
+    };
   };
 }
 

@@ -13,3 +13,5 @@ export interface Line extends Time {
   readonly start: number;
   readonly end: number;
 }
+
+export const msOf = ({ seconds, nanos }: Time): number => seconds * 1000 + nanos / 1e6;

@@ -2,12 +2,18 @@
 import type { Mask } from '../shipping/mask.ts';
 import { type Entry, encodeAttribute, encodeResource, piecesOf } from '../shipping/otlp.ts';
 import { OPT_OUT, type PodAttributes } from '../shipping/pod-source.ts';
-import { noticeOf } from '../shipping/rejections.ts';
+import { limitNoticeOf, noticeOf } from '../shipping/rejections.ts';
 import type { Address } from '../shipping/sender.ts';
-import { matchesAny, type Settings, type TopicSettings } from '../shipping/settings.ts';
+import {
+  matchesAny,
+  type RateLimitSettings,
+  type Settings,
+  type TopicSettings,
+} from '../shipping/settings.ts';
 import type { Listener } from './container.ts';
 import { STDERR, STDOUT, type Stream } from './format.ts';
 import type { Line, Time } from './line.ts';
+import type { Dropped } from './rate-limit.ts';
 import type { Loss } from './rotations.ts';
 
 /** What the path NAMESPACE_POD_UID/CONTAINER/RESTARTS.log says. */
@@ -33,9 +39,11 @@ export interface Policy {
   /** Those of the collector itself. */
   readonly nodeName: string;
   readonly podName: string;
-  readonly isExcluded: (text: string) => boolean;
+  /** Gives the test of collector.excludeLines for a namespace. */
+  readonly excludedIn: (namespace: string) => (text: string) => boolean;
   readonly mask: Mask;
   readonly onLoss: (names: Names, loss: Loss) => void;
+  readonly onDropped?: (limit: RateLimitSettings, dropped: Dropped) => void;
 }
 
 const STREAMS = [
@@ -66,18 +74,22 @@ export class Source implements Listener {
   readonly #add: (entry: Entry) => void;
   readonly #isSelected: boolean;
   readonly #isOwnLogger: boolean;
+  readonly #isExcluded: (text: string) => boolean;
+  readonly #limit: RateLimitSettings | undefined;
   readonly #origin: Pick<Names, 'namespace' | 'pod' | 'container'>;
   #pod: PodAttributes | null = null;
   #resource: Uint8Array = new Uint8Array();
 
   /** The collector reads its own container for the heartbeats even if that is not selected. */
   constructor(names: Names, isSelected: boolean, policy: Policy, add: (entry: Entry) => void) {
-    const { loggers } = policy.settings;
+    const { loggers, rateLimits } = policy.settings;
     this.names = names;
     this.#policy = policy;
     this.#add = add;
     this.#origin = { namespace: names.namespace, pod: names.pod, container: names.container };
     this.#isSelected = isSelected;
+    this.#isExcluded = policy.excludedIn(names.namespace);
+    this.#limit = rateLimits.find(({ pods }) => matchesAny([pods], `${names.namespace}/${names.pod}`));
     this.#isOwnLogger =
       names.namespace === loggers.namespace && names.pod.replace(/-\d+$/, '') === loggers.name;
   }
@@ -94,6 +106,10 @@ export class Source implements Listener {
   get joins(): boolean {
     const { multiline, multilineExcludePods } = this.#policy.settings;
     return multiline && !matchesAny(multilineExcludePods, `${this.names.namespace}/${this.names.pod}`);
+  }
+
+  get bytesPerMinute(): number | undefined {
+    return this.#limit?.bytesPerMinute || undefined;
   }
 
   get masksKeys(): boolean {
@@ -135,8 +151,13 @@ export class Source implements Listener {
     );
   }
 
+  wants({ text }: Line): boolean {
+    return this.isCollected && !this.#isExcluded(text);
+  }
+
   onRecord(stream: Stream, record: Line): void {
-    if (!this.isCollected || this.#policy.isExcluded(record.text)) return;
+    // The pod may have opted out while the record waited under a limit.
+    if (!this.isCollected) return;
     // The cut follows the mask, which would miss a secret in two pieces.
     for (const text of piecesOf(this.#policy.mask(record.text, this.#origin)))
       this.#addText(stream, record, text);
@@ -146,6 +167,12 @@ export class Source implements Listener {
     if (!this.isCollected) return;
     this.#policy.onLoss(this.names, loss);
     this.#addText(STDERR, time, noticeOf(loss.message, loss.bytes, loss.isUncertain));
+  }
+
+  onDropped(dropped: Dropped): void {
+    if (!this.isCollected) return;
+    if (this.#limit !== undefined) this.#policy.onDropped?.(this.#limit, dropped);
+    this.#addText(STDERR, dropped, limitNoticeOf(dropped));
   }
 
   #addText(stream: Stream, { seconds, nanos }: Time, text: string): void {

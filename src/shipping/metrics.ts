@@ -20,7 +20,10 @@ export type ShippingMetrics = ReturnType<typeof createMetrics>;
 const exporterOf = (topic: string): string => `otlp_http/${topic.replace('.{namespace}', '')}`;
 
 /** A topic is named by its header Dlog-Topic. */
-export function createMetrics(settings: Pick<Settings, 'topics' | 'queueBytes'>, backlog?: Backlog) {
+export function createMetrics(
+  settings: Pick<Settings, 'topics' | 'queueBytes'> & Partial<Pick<Settings, 'rateLimits'>>,
+  backlog?: Backlog,
+) {
   const registry = new Registry();
   const registers = [registry];
   const counter = (name: string, help: string, label: string) =>
@@ -66,6 +69,23 @@ export function createMetrics(settings: Pick<Settings, 'topics' | 'queueBytes'>,
   }
   for (const reason of LOSS_REASONS) losses.labels(reason).inc(0);
   gauge('otelcol_process_memory_rss', 'Resident memory, in bytes', () => process.memoryUsage.rss());
+  const limited = backlog && {
+    lines: counter(
+      'distributed_logger_collector_limited_lines_total',
+      'Lines that an entry of collector.rateLimits has dropped, counted when their notice is written',
+      'pods',
+    ),
+    bytes: counter(
+      'distributed_logger_collector_limited_bytes_total',
+      'The bytes of the lines that an entry of collector.rateLimits has dropped',
+      'pods',
+    ),
+  };
+  function countLimited(pods: string, { lines, bytes }: { lines: number; bytes: number }): void {
+    limited?.lines.inc({ pods }, lines);
+    limited?.bytes.inc({ pods }, bytes);
+  }
+  for (const { pods } of settings.rateLimits ?? []) countLimited(pods, { lines: 0, bytes: 0 });
   /** By expression. Plain numbers, because a counter with labels is too slow for each line of a flood. */
   const excluded = new Map<string, { lines: number }>();
   if (backlog !== undefined) {
@@ -92,6 +112,7 @@ export function createMetrics(settings: Pick<Settings, 'topics' | 'queueBytes'>,
     countSent: (topic: string, records: number): void => sent.labels(exporterOf(topic)).inc(records),
     countFailed: (topic: string, records: number): void => failed.labels(exporterOf(topic)).inc(records),
     countLosses: (reason: LossReason, count = 1): void => losses.labels(reason).inc(count),
+    countLimited,
     /** The caller adds to the result. */
     excludedBy(expression: string): { lines: number } {
       return excluded.getOrInsert(expression, { lines: 0 });

@@ -20,6 +20,13 @@ export interface MaskSettings {
   readonly expressions: readonly string[];
 }
 
+export interface RateLimitSettings {
+  /** A pattern of NAMESPACE/POD. */
+  readonly pods: string;
+  /** For each container. 0 means no limit. */
+  readonly bytesPerMinute: number;
+}
+
 export interface Settings {
   /** The base URL of the loggers' API. */
   readonly endpoint: string;
@@ -44,8 +51,13 @@ export interface Settings {
   readonly multilineExcludePods: readonly string[];
   /** Patterns of container names. */
   readonly excludeContainers: readonly string[];
-  /** RE2 expressions. */
-  readonly excludeLines: readonly string[];
+  /** RE2 expressions, for all namespaces or for those that match some patterns. */
+  readonly excludeLines: readonly (
+    | string
+    | { readonly expression: string; readonly namespaces?: readonly string[] }
+  )[];
+  /** The first that matches a pod applies. */
+  readonly rateLimits: readonly RateLimitSettings[];
   /** The namespace of the collector's own pods. */
   readonly namespace: string;
   /** The StatefulSet of the release's loggers. */

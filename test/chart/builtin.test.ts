@@ -50,7 +50,12 @@ describe('the built-in collector in the chart', () => {
       includeNamespaces: ['team-*'],
       excludeNamespaces: ['team-x'],
       excludeContainers: ['istio-*'],
-      excludeLines: ['^$', '"GET /healthz\\b', '^\\p{Lu}+$'],
+      excludeLines: ['^$', '"GET /healthz\\b', { expression: '^\\p{Lu}+$', namespaces: ['team-*'] }],
+      rateLimits: [
+        { pods: 'shop/db-0', bytesPerMinute: 0 },
+        { pods: 'shop/*', bytesPerMinute: '1.5Mi' },
+        { pods: '*/*', bytesPerMinute: 20_000_000 },
+      ],
       multiline: true,
       multilineExcludePods: ['shop/web-*'],
       mask: { presets: ['tokens'], fields: ['iban'], expressions: ['<pin>\\d+$'] },
@@ -84,6 +89,11 @@ describe('the built-in collector in the chart', () => {
       multilineExcludePods: ['shop/web-*'],
       excludeContainers: ['istio-*'],
       excludeLines: collector.excludeLines,
+      rateLimits: [
+        { pods: 'shop/db-0', bytesPerMinute: 0 },
+        { pods: 'shop/*', bytesPerMinute: 1.5 * 2 ** 20 },
+        { pods: '*/*', bytesPerMinute: 20_000_000 },
+      ],
       namespace: '123',
       loggers: { namespace: 'default', name: NAME },
     };
@@ -93,7 +103,14 @@ describe('the built-in collector in the chart', () => {
   it('gets empty settings for values that are unset', async () => {
     const collector = { enabled: true, flushInterval: '2500ms' };
     const empty = { mask: { presets: [] }, clusterName: '' };
-    const unset = { mask: null, clusterName: null, excludeLines: null, proxy: null, resources: null };
+    const unset = {
+      mask: null,
+      clusterName: null,
+      excludeLines: null,
+      rateLimits: null,
+      proxy: null,
+      resources: null,
+    };
     const settings = await settingsOf({ ...OPEN, collector: { ...collector, ...unset } });
     assert.deepEqual(settings, await settingsOf({ ...OPEN, collector: { ...collector, ...empty } }));
     assert.deepEqual([settings.tokenFile, settings.caFile, settings.topics[0].flushMs], ['', '', 2500]);
@@ -135,6 +152,17 @@ describe('the built-in collector in the chart', () => {
   for (const [base, collector, message] of [
     [pods, { excludeLines: ['(?<=a)b'] }, /error parsing regexp/],
     [pods, { excludeLines: ['healthz|'] }, /would drop every line/],
+    [pods, { excludeLines: [{ expression: 'a|', namespaces: ['shop'] }] }, /would drop every line/],
+    [pods, { excludeLines: [{ expression: 'a', namespace: 'shop' }] }, /excludeLines\/0.*namespace/],
+    [pods, { excludeLines: [{ expression: 'a', namespaces: [] }] }, /excludeLines\/0\/namespaces/],
+    [
+      pods,
+      { rateLimits: [{ pods: 'shop/*', bytesPerMinute: 1000 }] },
+      /rateLimits\[0\].*shop\/\*, is 1000: expected 64Ki/,
+    ],
+    [pods, { rateLimits: [{ pods: 'shop/*', bytesPerMinute: '1m' }] }, /rateLimits\/0\/bytesPerMinute/],
+    [pods, { rateLimits: [{ pods: 'mailer', bytesPerMinute: '1Mi' }] }, /rateLimits\/0\/pods/],
+    [pods, { rateLimits: [{ pods: 'shop/*' }] }, /rateLimits\/0.*bytesPerMinute/],
     [pods, { mask: { expressions: ['a*'] } }, /matches the empty string/],
     [pods, { queueBytes: '1Mi' }, /collector\.queueBytes is 1Mi/],
     [pods, { proxy: 'http://proxy.test' }, /collector\.proxy needs collector\.endpoint/],

@@ -651,6 +651,11 @@ export const SWITCHES: Readonly<Record<string, Switch>> = {
   'collector.flushInterval': ofCollector('2s', '"flushMs": 2000,', COLLECTOR_SETTINGS),
   'collector.multilineExcludePods': ofCollector(['shop/web-*'], '"shop/web-*"', COLLECTOR_SETTINGS),
   'collector.excludeContainers': ofCollector(['istio-*'], '"istio-*"', COLLECTOR_SETTINGS),
+  'collector.rateLimits': ofCollector(
+    [{ pods: 'shop/*', bytesPerMinute: '1Mi' }],
+    '1048576',
+    COLLECTOR_SETTINGS,
+  ),
   'collector.excludeLines': ofCollector(['GET /healthz'], '"GET /healthz"', COLLECTOR_SETTINGS),
   'collector.queueBytes': ofCollector('5Gi', '"queueBytes": 5368709120,', COLLECTOR_SETTINGS),
   'collector.hostPath': ofCollector('/mnt/', 'path: "/mnt/default/distributed-logger-collector"'),

@@ -268,6 +268,27 @@ describe('the built-in collector', () => {
     assert.deepEqual(await collector.samples('distributed_logger_collector_excluded_lines_total'), [1]);
   });
 
+  test('under a limit, the stored and the reported lines add up through a kill', async (t) => {
+    const node = await setUp(t, { values: { rateLimits: [{ pods: 'shop/web', bytesPerMinute: '64Ki' }] } });
+    const lines = numbered('a line of a flood that is long enough to count', 20_000);
+    await node.write('web', lines);
+    const first = await node.collector();
+    await node.storedUpTo(lines[0]);
+    await first.stop('SIGKILL');
+    await node.write('web', ['last']);
+    const second = await node.collector();
+    await node.storedUpTo('last');
+    await rm(dirname(dirname(node.fileOf('web'))), { recursive: true });
+    const limited = (unit) => second.samples(`distributed_logger_collector_limited_${unit}_total`);
+    await eventually('the drop is counted', async () => (await limited('lines'))[0] > 0);
+    const [[dropped], [bytes]] = [await limited('lines'), await limited('bytes')];
+    const notice = `level=warn source=distributed-logger-collector msg="Log lines were dropped: the container printed more than collector.rateLimits allows" dropped_lines=${dropped} dropped_bytes=${bytes}`;
+    const kept = textsOf(await node.storedUpTo(notice)).filter((text) => text !== notice);
+    assert.deepEqual([kept.length + dropped, new Set(kept).size], [20_001, kept.length]);
+    assert.equal(kept.join('').length + bytes, `${lines.join('')}last`.length);
+    assert.ok(dropped > 15_000);
+  });
+
   test('stores a notice for a record above the loggers’ limit, also if that makes the request too large', async (t) => {
     const environment = { DLOG_RECORD_LIMIT_BYTES: '4096', DLOG_BODY_LIMIT_BYTES: '8192' };
     const node = await setUp(t, { environment });

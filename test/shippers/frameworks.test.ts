@@ -94,3 +94,36 @@ test('the recipe for noise drops health checks and a sidecar, and stores other l
   await node.stop('SIGTERM');
   assert.deepEqual((await node.search('pods')).map(textOf).sort(), kept.sort());
 });
+
+test('the recipe for debug lines drops them in its namespaces, and keeps what only mentions that level', async (t) => {
+  const { collector } = await recipeWith(/excludeLines:.*debug/s);
+  const node = await setUp(t, consul().urls, { ...collector, multiline: true });
+  const noise = [
+    '{"level":"debug","msg":"a"}',
+    '{"time":"2026-01-31T12:00:00Z","msg":"say \\"{\\"","level":"DEBUG","user":{"id":1}}',
+    '{"timestamp": 1, "level": "Debug", "message": "a"}',
+    '{"level":20,"time":1,"msg":"pino"}',
+    'level=debug msg=a',
+    'time="2026-01-31 12:00:00" caller=a.go:1 level=DEBUG',
+  ];
+  const kept = [
+    '{"level":"error","config":{"level":"debug"}}',
+    '{"config":{"level":"debug"},"level":"error"}',
+    '{"level":"error","msg":"{\\"level\\":\\"debug\\"}"}',
+    '{"level":"error","was":"level","old_level":"debug"}',
+    '{"level":200,"msg":"Monolog info"}',
+    'level=error msg="cannot set level=debug here"',
+    'msg="cannot set level=debug here" level=error',
+    'level=info msg="level changed" level=debug',
+    'level=debugger msg=a',
+    'ERROR cannot set level=debug',
+    'level=debug msg=a\njava.io.IOException: closed\n\tat App.main(App.java:1)',
+  ];
+  const all = linesOf([...kept.flatMap((record) => [...noise, record])]).flatMap((line) => written(line));
+  await node.write('shop_web', all);
+  await node.write('bank_web', written(noise[0]));
+  node.start();
+  await node.reaches('exporter_sent_log_records', kept.length + 1);
+  await node.stop('SIGTERM');
+  assert.deepEqual((await node.search('pods')).map(textOf).sort(), [...kept, noise[0]].sort());
+});

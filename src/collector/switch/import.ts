@@ -27,7 +27,7 @@ import { Bolt } from './bolt.ts';
 import { positionAfter } from './positions.ts';
 import { type KnownFile, knownFilesIn, type QueuedRequest, type RequestId, requestsIn } from './state.ts';
 
-export interface ImportParts extends Pick<Policy, 'settings' | 'nodeName' | 'mask' | 'isExcluded'> {
+export interface ImportParts extends Pick<Policy, 'settings' | 'nodeName' | 'mask' | 'excludedIn'> {
   readonly files: Files;
   readonly queue: Queue;
   readonly log: Record<'info' | 'warn', (fields: object, text: string) => void>;
@@ -168,7 +168,7 @@ async function encodeInSteps(entries: readonly Entry[], parts: ImportParts): Pro
 }
 
 /** The upgrade may have changed the masks and filters too. The Collector has left out the pods that opted out. */
-function filtered(entries: readonly Entry[], { settings, mask, isExcluded }: ImportParts): Entry[] {
+function filtered(entries: readonly Entry[], { settings, mask, excludedIn }: ImportParts): Entry[] {
   const isWanted = (resource: Uint8Array): boolean => {
     const attributes = resourceAttributesOf(resource);
     return (
@@ -177,9 +177,12 @@ function filtered(entries: readonly Entry[], { settings, mask, isExcluded }: Imp
       !matchesAny(settings.excludeContainers, attributes.get('k8s.container.name') ?? '')
     );
   };
-  const wanted = new Set([...new Set(entries.map(({ resource }) => resource))].filter(isWanted));
+  const wanted = [...new Set(entries.map(({ resource }) => resource))].filter(isWanted);
+  const tests = new Map(
+    wanted.map((one) => [one, excludedIn(resourceAttributesOf(one).get('k8s.namespace.name') ?? '')]),
+  );
   return entries
-    .filter(({ resource, text }) => wanted.has(resource) && !isExcluded(text))
+    .filter(({ resource, text }) => tests.get(resource)?.(text) === false)
     .flatMap((entry) => {
       const attributes = entry.attributes.filter((attribute) => !MARKS.includes(keyOf(attribute)));
       return piecesOf(mask(entry.text)).map((text) => ({ ...entry, attributes, text }));

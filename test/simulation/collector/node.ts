@@ -23,6 +23,7 @@ const SETTINGS = {
   multiline: false,
   multilineExcludePods: [],
   excludeContainers: [],
+  rateLimits: [],
   mask: { presets: ['passwords', 'tokens'], fields: [], expressions: [] },
   namespace: 'logs',
   loggers: { namespace: 'logs', name: 'distributed-logger' },
@@ -31,6 +32,12 @@ const SETTINGS = {
 export const pathOf = (pod, namespace = 'shop', container = 'app') =>
   `/pods/${namespace}_${pod}_0a/${container}/0.log`;
 export const isNotice = (text) => /msg="Log lines (were|may have been) lost/.test(text);
+
+/** What a notice of a limit reports, or null for any other text. */
+export function droppedIn(text) {
+  const [, lines, bytes] = /^level=warn .* dropped_lines=(\d+) dropped_bytes=(\d+)$/.exec(text) ?? [];
+  return lines === undefined ? null : { lines: Number(lines), bytes: Number(bytes) };
+}
 
 /** Enough of protobuf for the short attributes of these tests. */
 export function attributeIn(resource, name) {
@@ -94,7 +101,7 @@ export class SimulatedNode {
       settings: this.settings,
       nodeName: 'node-1',
       podName: 'collector-x',
-      isExcluded: () => false,
+      excludedIn: () => () => false,
       mask: (text) => text,
       onLoss() {},
       files: this.files,

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { Random } from '../../support/random.ts';
 import { DiskError } from './disks.ts';
-import { isNotice, pathOf, SimulatedNode, topic } from './node.ts';
+import { droppedIn, isNotice, pathOf, SimulatedNode, topic } from './node.ts';
 
 const STREAMS = ['stdout', 'stderr'];
 const PART_CHARS = 16_384;
@@ -19,8 +19,8 @@ class Printer {
   /** Whether a file may have been deleted of which the collector had no record. */
   isUnseen = false;
 
-  constructor(node, random, name) {
-    Object.assign(this, { node, random, name });
+  constructor(node, random, name, floods) {
+    Object.assign(this, { node, random, name, floods });
     this.path = pathOf(name, random.pick(['shop', 'system']));
     this.isDocker = random.chance(0.25);
     node.files.create(this.path);
@@ -29,7 +29,9 @@ class Printer {
   print() {
     const { random } = this;
     const streams = STREAMS.map((stream) =>
-      Array.from({ length: random.below(random.pick([3, 40])) }, () => this.#event(stream)).flat(),
+      Array.from({ length: random.below(random.pick([3, this.floods ? 600 : 40])) }, () =>
+        this.#event(stream),
+      ).flat(),
     );
     const lines = [];
     while (streams.some(({ length }) => length > 0))
@@ -100,7 +102,7 @@ class Printer {
 }
 
 /** With `losesFiles`, the kubelet keeps few files, and the collector few deleted ones. Returns counts of what has happened. */
-export function playStory(seed, { steps = 300, losesFiles = false } = {}) {
+export function playStory(seed, { steps = 300, losesFiles = false, isLimited = false } = {}) {
   const random = new Random(seed);
   const limits = {
     batchBytes: random.pick([5000, 200_000]),
@@ -112,7 +114,13 @@ export function playStory(seed, { steps = 300, losesFiles = false } = {}) {
   const node = new SimulatedNode({
     limits,
     settings: { topics, queueBytes, multiline: random.chance(0.7) },
-  }).start();
+  });
+  const changeLimit = () => {
+    const bytesPerMinute = random.pick([65_536, 65_536, 300_000, 0]);
+    if (isLimited) node.settings.rateLimits = [{ pods: '*/*', bytesPerMinute }];
+  };
+  if (isLimited) changeLimit();
+  node.start();
   const printers = [];
   const counts = { kills: 0, notices: 0, records: 0 };
   const fates = ['refused', 'unsynced', 'killed before', 'killed after'];
@@ -122,11 +130,16 @@ export function playStory(seed, { steps = 300, losesFiles = false } = {}) {
     counts.kills += 1;
     node.kill();
     node.store.reopen(() => random.chance(0.5));
+    if (isLimited && random.chance(0.3)) changeLimit();
     for (const printer of printers) printer.isForfeit ||= printer.isDeleted;
   };
   const living = () => printers.filter(({ isDeleted }) => !isDeleted);
   const actions = [
-    [2, () => living().length < 4 && printers.push(new Printer(node, random, `pod${printers.length}`))],
+    [
+      2,
+      () =>
+        living().length < 4 && printers.push(new Printer(node, random, `pod${printers.length}`, isLimited)),
+    ],
     [20, () => living().length > 0 && random.pick(living()).print()],
     [
       losesFiles ? 12 : 6,
@@ -161,8 +174,11 @@ export function playStory(seed, { steps = 300, losesFiles = false } = {}) {
   for (const printer of living()) printer.write();
   if (node.collector === null) node.start();
   node.run();
-  for (const printer of printers) check(node, printer, losesFiles);
-  counts.notices = node.stored.filter(({ text }) => isNotice(text)).length;
+  // A debt and the last notice take minutes.
+  for (let minute = 0; isLimited && minute < 20; minute += 1)
+    Object.assign(node, { nowMs: node.nowMs + 60_000 }).run(1000);
+  for (const printer of printers) (isLimited ? checkLimited : check)(node, printer, losesFiles);
+  counts.notices = node.stored.filter(({ text }) => isNotice(text) || droppedIn(text)).length;
   counts.records = node.stored.length;
   checkEnd(node);
   return counts;
@@ -205,6 +221,29 @@ function check(node, printer, losesFiles) {
     assert.ok(losesFiles, `${name} ${stream} has lost ${all.length - stored.length} characters`);
     assert.ok(hasNotice || printer.isUnseen, `${name} ${stream} has lost lines without a notice`);
   }
+}
+
+/** Each byte is stored once or reported once, and the end of each stream is stored. */
+function checkLimited(node, { name, printed, isForfeit }) {
+  const notices = node.textsOf(name).flatMap((text) => droppedIn(text) ?? []);
+  const total = (key) => notices.reduce((sum, notice) => sum + notice[key], 0);
+  let extraBytes = total('bytes');
+  for (const stream of STREAMS) {
+    const texts = node.textsOf(name, stream).filter((text) => !isNotice(text) && !droppedIn(text));
+    const numbers = Array.from(texts.join('|').matchAll(/<\w+ \w+ (\d+)>/g), ([, number]) => Number(number));
+    assert.ok(
+      numbers.every((number, at) => at === 0 || number > numbers[at - 1]),
+      `${name} ${stream} repeats a line`,
+    );
+    const [stored, all] = [texts.join('').replaceAll('\n', ''), printed[stream].join('')];
+    extraBytes += Buffer.byteLength(stored) - Buffer.byteLength(all);
+    assert.ok(isForfeit || stored.endsWith(all.slice(-60_000)), `${name} ${stream} lacks its last lines`);
+  }
+  if (isForfeit) return;
+  assert.ok(!node.textsOf(name).some(isNotice), `${name} has a false notice`);
+  // A dropped record has the line feeds between its joined lines.
+  const feedsMax = node.settings.multiline ? total('lines') - notices.length : 0;
+  assert.ok(extraBytes >= 0 && extraBytes <= feedsMax, `${name} has ${extraBytes} bytes too many`);
 }
 
 /** A restart repeats nothing, and nothing stays behind when the pods are gone. */

@@ -453,7 +453,7 @@ describe('pods', () => {
   test('excluded containers are not opened, and lines are excluded after joining and before masking', () => {
     const node = new SimulatedNode({
       settings: { excludeContainers: ['istio-*'], multiline: true },
-      isExcluded: (text) => /^GET \/healthz$/.test(text),
+      excludedIn: () => (text) => /^GET \/healthz$/.test(text),
       mask: (text) => text.replace('healthz', '***'),
     }).start();
     node.print(pathOf('web', 'shop', 'istio-proxy'), ['noise']);

@@ -13,7 +13,7 @@ test('an expression that is only a character class is refused, with the right sp
 });
 
 test('an expression with more than a class passes', async () => {
-  const isExcluded = await matcherOf(MORE_THAN_CLASSES);
+  const isExcluded = (await matcherOf(MORE_THAN_CLASSES))('shop');
   assert.deepEqual(['[DEBUG] a', '7', 'ERROR card declined'].map(isExcluded), [true, true, false]);
 });
 
@@ -23,7 +23,7 @@ test('an expression that does not compile is a mistake in the settings', () =>
 test('a dropped line counts for the first expression that matches it', async () => {
   const backlog = { containers: () => 0, queuedBytes: () => 0 };
   const metrics = createMetrics({ topics: [topic('pods', ['*'])], queueBytes: 1 }, backlog);
-  const isExcluded = await matcherOf(['"GET', String.raw`\[DEBUG\]`, 'never', '"GET'], metrics);
+  const isExcluded = (await matcherOf(['"GET', String.raw`\[DEBUG\]`, 'never', '"GET'], metrics))('shop');
   for (const line of ['"GET /"', '[DEBUG] "GET /"', '[DEBUG] a', 'ERROR']) isExcluded(line);
   await metrics.scrape();
   assert.deepEqual((await metrics.scrape()).body.match(/(?<=^\w+_excluded_lines_total).*/gm), [
@@ -31,4 +31,19 @@ test('a dropped line counts for the first expression that matches it', async () 
     String.raw`{expression="\\[DEBUG\\]"} 1`,
     '{expression="never"} 0',
   ]);
+});
+
+test('an entry with namespaces drops lines only there, and gets the same checks', async () => {
+  const excludedIn = await matcherOf(['ping', { expression: 'debug', namespaces: ['shop', 'team-*'] }]);
+  const dropped = (namespace) => ['ping', 'debug', 'paid'].filter(excludedIn(namespace)).join();
+  assert.deepEqual(['shop', 'team-a', 'shop-2', 'team'].map(dropped), [
+    'ping,debug',
+    'ping,debug',
+    'ping',
+    'ping',
+  ]);
+  await assert.rejects(
+    matcherOf([{ expression: '[DEBUG]', namespaces: ['shop'] }]),
+    /only a character class/,
+  );
 });

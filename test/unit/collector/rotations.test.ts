@@ -188,6 +188,7 @@ test('the unfinished line of a deleted pod is stored, or reported after a kill',
 const listenerOf = (seen: unknown[]) => ({
   masksKeys: false,
   keeps: () => true,
+  wants: () => true,
   onRecord: (_, { text }) => seen.push(text),
   onLoss: ({ reason, bytes }, { seconds }) => seen.push({ reason, bytes, seconds }),
 });

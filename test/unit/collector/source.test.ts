@@ -11,10 +11,15 @@ const lineOf = (text: string) => ({ ...TIME, text, start: 0, end: 1 });
 function setUp(pod: string, container: string, changes = {}) {
   const [texts, losses] = [[], []];
   const policy = {
-    settings: { clusterName: '', namespace: 'logs', loggers: { namespace: 'logs', name: 'dlog' } },
+    settings: {
+      clusterName: '',
+      rateLimits: [],
+      namespace: 'logs',
+      loggers: { namespace: 'logs', name: 'dlog' },
+    },
     nodeName: 'node-1',
     podName: 'collector-a',
-    isExcluded: () => false,
+    excludedIn: () => () => false,
     mask: (text) => text,
     onLoss: (_, loss) => losses.push(loss),
     ...changes,

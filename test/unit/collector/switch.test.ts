@@ -49,7 +49,7 @@ function nodeOf(t, changes = {}) {
       topics: [TOPIC],
     },
     ...{ logsDirectory: join(directory, 'pods'), stateDirectory: join(directory, 'state'), queueBytes: 1e9 },
-    ...{ multiline: false, multilineExcludePods: [], excludeContainers: [] },
+    ...{ multiline: false, multilineExcludePods: [], excludeContainers: [], rateLimits: [] },
     mask: { presets: [], fields: [], expressions: [] },
     ...changes,
   };
@@ -57,7 +57,7 @@ function nodeOf(t, changes = {}) {
   const sent = [];
   const rules = { settings, nodeName: 'node-1', podName: '', mask: createMask(settings.mask), onLoss() {} };
   const log = { info() {}, warn: ({ cause }) => warnings.push(cause) };
-  const isExcluded = (text: string) => text === 'web 13' && 'excludeLines' in changes;
+  const excludedIn = () => (text: string) => text === 'web 13' && 'excludeLines' in changes;
   return {
     files: new PodFiles(directory),
     warnings,
@@ -65,7 +65,7 @@ function nodeOf(t, changes = {}) {
     /** Starts the collector, lets it take so many turns, and sends its queue. */
     async run({ turns = 100, wrap = (store: Store) => store } = {}) {
       const queue = new Queue(wrap(storeIn(own, assert.fail)), assert.fail);
-      const parts = { ...rules, isExcluded, queue, files: new NodeFiles(), log };
+      const parts = { ...rules, excludedIn, queue, files: new NodeFiles(), log };
       await importState(parts as never);
       const more = { pods: null, isDown: () => true, dateMs: Date.now, warn: assert.fail };
       const collector = new Collector({ ...parts, ...more } as never, 0);

@@ -144,7 +144,7 @@ test('the search for a place to cut counts no loss of its own', (t) => {
   assert.deepEqual([countLosses.mock.callCount(), warn.mock.callCount()], [1, 1]);
 });
 
-const listener = { masksKeys: true, mask, keeps: () => true, onRecord() {} };
+const listener = { masksKeys: true, mask, keeps: () => true, wants: () => true, onRecord() {} };
 
 function add(assembler: Assembler, bytes: Buffer, isLast: boolean): void {
   assembler.add({ stream: 0, seconds: 1, nanos: 0, bytes, isLast }, 0, 1, true, 0);
