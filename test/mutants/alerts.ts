@@ -60,8 +60,8 @@ export const ALERT_MUTANTS = mutantsOf({
   'alerts: a recheck ignores the selection': [LISTS, 'allOf(this.#selection.query, ', 'allOf(', lists],
   'alerts: a name can change the query of a recheck': [
     SELECTION,
-    "value.replace(/[\"\\\\]/g, '\\\\$&')",
-    'value',
+    'quoted(value)',
+    `'"' + value + '"'`,
     lists,
   ],
 

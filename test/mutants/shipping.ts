@@ -132,7 +132,12 @@ const FAULTS: Faults = {
     'null;',
     mask,
   ],
-  'shipping: held lines are sent after an opt-out': [SOURCE, '!this.isCollected || ', '', source],
+  'shipping: held lines are sent after an opt-out': [
+    SOURCE,
+    'under a limit.\n    if (!this.isCollected) return;',
+    'under a limit.',
+    source,
+  ],
   'shipping: printed records are collected again': [
     SOURCE,
     'if (PRINTED_RECORD.test(text)) return false;',

@@ -192,7 +192,8 @@ describe('a release', () => {
     const listed = JSON.parse(read(user.project, `sbom-${version}.cdx.json`)).components.map(
       ({ name }) => name,
     );
-    for (const name of ['fastify', 'consul', 'preact', 'uplot', 'undici']) assert.ok(listed.includes(name), name);
+    for (const name of ['fastify', 'consul', 'preact', 'uplot', 'undici'])
+      assert.ok(listed.includes(name), name);
     assert.deepEqual(new Set(listed), new Set(installed));
   });
 

@@ -20,6 +20,7 @@ it('reads from the address what it wrote there', () => {
     stat: 'p95',
     field: 'ms',
     share: '',
+    among: '',
     zone: 'utc',
     by: ['a,b', 'c'],
     columns: ['d'],
