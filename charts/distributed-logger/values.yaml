@@ -317,7 +317,7 @@ collector:
   excludeContainers: []
   # Drop each line that matches one of these regular expressions (RE2), such as GET /healthz. To drop lines only in some namespaces, write an entry as {expression: …, namespaces: [shop, team-*]}.
   excludeLines: []
-  # Limits for the bytes that each container may print, such as {pods: shop/mailer-*, bytesPerMinute: 1Mi}. pods is a pattern of NAMESPACE/POD, in which an asterisk matches any characters, and the first entry that matches applies. bytesPerMinute is at least 64Ki, or 0 for no limit. Lines above the limit are dropped, and reported in the container's log.
+  # Limits for the bytes that each container may print on each output stream, such as {pods: shop/mailer-*, bytesPerMinute: 1Mi}. pods is a pattern of NAMESPACE/POD, in which an asterisk matches any characters, and the first entry that matches applies. bytesPerMinute is at least 64Ki, or 0 for no limit. Lines above the limit are dropped, and reported in the container's log.
   rateLimits: []
   # Name of this Kubernetes cluster, which is added to each log line as the label cluster. If several clusters export to the same Parquet table, give each a different name. Empty: no cluster label.
   clusterName: kubernetes

@@ -115,8 +115,9 @@ export class Lists {
       .map(
         (row): Row => (this.#selection.mayBeMaintenance(row, Date.now()) ? { ...row, urgency: 'none' } : row),
       );
-    // Problems that have ended come last.
-    const isCut = troubleCount > trouble.length && trouble.at(-1)?.ended === undefined;
+    // Limits, and problems that have ended, come last.
+    const last = trouble.at(-1);
+    const isCut = troubleCount > trouble.length && last?.ended === undefined && last?.kind !== 'limited';
     const remotes = ongoing.length === 0 ? [] : await this.#remotes();
     const clusters = new Set([...trouble, ...found.events].map(({ cluster }) => cluster));
     const isOnlyCluster = clusters.size === 1 && remotes?.length === 0;

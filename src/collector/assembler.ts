@@ -58,12 +58,14 @@ export class Assembler {
     return Math.min(
       this.#unfinished?.first.start ?? Infinity,
       this.#joiner?.heldFrom ?? Infinity,
-      this.#limit?.heldFrom(this.#stream) ?? Infinity,
+      this.#limit?.heldFrom ?? Infinity,
     );
   }
 
   get heldChars(): number {
-    return (this.#unfinished?.sizeBytes ?? 0) + (this.#joiner?.heldChars ?? 0);
+    return (
+      (this.#unfinished?.sizeBytes ?? 0) + (this.#joiner?.heldChars ?? 0) + (this.#limit?.heldChars ?? 0)
+    );
   }
 
   /** Whether a restart may continue inside a private key. */
@@ -129,8 +131,8 @@ export class Assembler {
   #pass(record: Line): void {
     const limit = this.#limit;
     const isWanted = this.#listener.wants(record);
-    if (limit !== null && isWanted) limit.add(this.#stream, record);
+    if (limit !== null && isWanted) limit.add(record);
     // The position must stay before the records that wait.
-    else if (limit === null || limit.heldFrom(this.#stream) === Infinity) this.settle(record, isWanted);
+    else if (limit === null || limit.heldFrom === Infinity) this.settle(record, isWanted);
   }
 }

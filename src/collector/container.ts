@@ -14,8 +14,8 @@ export interface Position extends Place {
   readonly seconds: number;
   /** The streams that continue inside a private key, if any. */
   readonly inKey?: readonly Stream[];
-  /** Only under a limit. */
-  readonly allowance?: Allowance;
+  /** By stream, under a limit. */
+  readonly allowances?: readonly Allowance[];
 }
 
 export interface Listener extends RecordListener {
@@ -35,7 +35,8 @@ export class Container {
   readonly #saved: Position | undefined;
   readonly #listener: Listener;
   readonly #streams: readonly [Assembler, Assembler];
-  readonly #limit: RateLimit | null;
+  /** By stream, so that a flood on stdout leaves room for a crash report on stderr. Empty without a limit. */
+  readonly #limits: readonly RateLimit[];
   #latest: Time;
   /** Null after a line in several parts. */
   #previousStream: Stream | null = null;
@@ -51,16 +52,17 @@ export class Container {
     this.#saved = saved;
     this.#listener = listener;
     // A limit that was removed may still owe a notice.
-    const perMinute = listener.bytesPerMinute ?? (saved?.allowance?.dropped && Number.MAX_SAFE_INTEGER);
-    this.#limit =
-      perMinute === undefined
-        ? null
-        : new RateLimit(perMinute, saved?.allowance, {
-            onDecided: (stream, record, isKept) => this.#streams[stream].settle(record, isKept),
-            onDropped: (dropped) => listener.onDropped(dropped),
-          });
+    const owes = saved?.allowances?.some(({ dropped }) => dropped);
+    const perMinute = listener.bytesPerMinute ?? (owes ? Number.MAX_SAFE_INTEGER : null);
+    this.#limits = (perMinute === null ? [] : ([STDOUT, STDERR] as const)).map(
+      (stream) =>
+        new RateLimit(perMinute ?? 0, saved?.allowances?.[stream], {
+          onDecided: (record, isKept) => this.#streams[stream].settle(record, isKept),
+          onDropped: (dropped) => listener.onDropped(dropped),
+        }),
+    );
     const assemblerOf = (stream: Stream): Assembler =>
-      new Assembler(stream, joins, saved?.inKey?.includes(stream) ?? false, listener, this.#limit);
+      new Assembler(stream, joins, saved?.inKey?.includes(stream) ?? false, listener, this.#limits[stream]);
     this.#streams = [assemblerOf(STDOUT), assemblerOf(STDERR)];
     this.#latest = { seconds: saved?.seconds ?? 0, nanos: 0 };
   }
@@ -70,12 +72,17 @@ export class Container {
   }
 
   get heldChars(): number {
-    return this.#streams[STDOUT].heldChars + this.#streams[STDERR].heldChars + (this.#limit?.heldChars ?? 0);
+    return this.#streams[STDOUT].heldChars + this.#streams[STDERR].heldChars;
+  }
+
+  /** A limit holds records or a notice. */
+  get isThrottled(): boolean {
+    return this.#limits.some((limit) => limit.isHolding);
   }
 
   /** Returns whether it needs a turn. */
   poll(nowMs: number): boolean {
-    const isHolding = this.#heldFrom < Infinity || this.#limit?.owesNotice === true;
+    const isHolding = this.#heldFrom < Infinity || this.isThrottled;
     return this.#rotations.poll(nowMs) || this.#rotations.losses.length > 0 || isHolding;
   }
 
@@ -89,14 +96,18 @@ export class Container {
     for (const stream of this.#streams)
       if (chunk !== null) stream.idle((part) => msOf(this.#latest) - msOf(part));
       else if (!this.#rotations.isRotating) stream.idle(({ readMs }) => nowMs - readMs);
-    if (chunk === null) this.#limit?.idle(nowMs);
+    if (chunk === null) for (const limit of this.#limits) limit.idle(nowMs);
     return chunk !== null;
   }
 
   /** Passes on the records that wait for a stack trace or under a limit, and with `partsToo` also unfinished lines. */
   flush(partsToo: boolean): void {
     for (const stream of this.#streams) stream.flush(partsToo);
-    this.#limit?.flush();
+    this.flushLimits();
+  }
+
+  flushLimits(): void {
+    for (const limit of this.#limits) limit.flush();
   }
 
   /** For a container whose files are gone and read to their ends. */
@@ -113,7 +124,7 @@ export class Container {
   /** Valid together with all records and losses that the listener has got when this returns. */
   position(): Position {
     this.#reportLosses();
-    const limited = this.#limit && { allowance: this.#limit.saved };
+    const limited = this.#limits.length > 0 && { allowances: this.#limits.map(({ saved }) => saved) };
     if (!this.#rotations.isFound && this.#saved !== undefined) return { ...this.#saved, ...limited };
     const from = Math.min(this.#rotations.end, this.#heldFrom, this.#long?.start ?? Infinity);
     const [stdout, stderr] = this.#streams;

@@ -3,6 +3,7 @@
 import type { V1Pod } from '@kubernetes/client-node';
 import type { News } from '../kubernetes/index.ts';
 import { attributesOf, directoryOf, type PodAttributes } from '../shipping/pod-source.ts';
+import type { Names } from './source.ts';
 
 /** The files of a deleted pod may be found after its deletion is seen. */
 const DELETED_KEPT_MS = 60_000;
@@ -15,6 +16,8 @@ interface Known {
   readonly attributes: PodAttributes;
   readonly isDeleted: boolean;
   readonly createdMs: number | undefined;
+  /** By container: the number of its runs that have ended. */
+  readonly endedRuns: ReadonlyMap<string, number>;
   readonly list: number;
   expiresMs: number;
 }
@@ -24,6 +27,19 @@ interface Question {
   dueMs: number;
   /** The first and the latest of the consecutive responses that lack the pod. */
   absent: { readonly fromMs: number; readonly toMs: number } | null;
+}
+
+function endedRunsOf({ status = {} }: V1Pod): Map<string, number> {
+  const all = [status.initContainerStatuses, status.containerStatuses, status.ephemeralContainerStatuses];
+  return new Map(
+    all
+      .flatMap((statuses = []) => statuses)
+      .map(({ name, restartCount, state, lastState }) => {
+        // During a back-off, the count is still that of the run that has ended.
+        const hasEnded = state?.terminated ?? (state?.waiting && lastState?.terminated);
+        return [name, restartCount + (hasEnded ? 1 : 0)];
+      }),
+  );
 }
 
 /** A pod is identified by the name of its directory. */
@@ -36,6 +52,10 @@ export class Pods {
 
   find(directory: string): PodAttributes | undefined {
     return this.#known.get(directory)?.attributes;
+  }
+
+  hasEnded({ directory, container, restarts }: Pick<Names, 'directory' | 'container' | 'restarts'>): boolean {
+    return Number(restarts) < (this.#known.get(directory)?.endedRuns.get(container) ?? 0);
   }
 
   /** True from the start of the pod's deletion. */
@@ -108,6 +128,7 @@ export class Pods {
       attributes: attributesOf(pod),
       isDeleted,
       createdMs: created ? new Date(created).getTime() : undefined,
+      endedRuns: endedRunsOf(pod),
       list: this.#list,
       expiresMs,
     });

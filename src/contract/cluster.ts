@@ -173,9 +173,9 @@ export const STATUS = object(
       description: 'The file systems of this logger and of those connected to it. Omitted if none is known',
     },
     redacted: {
-      const: true,
+      ...flag,
       description:
-        'The caller may read only some namespaces, so log positions are 0, and details are omitted',
+        'Only if the caller may read just some namespaces: log positions are 0, and details are omitted',
     },
     bucket: BUCKET,
     outdatedIndexBlocks: {

@@ -23,7 +23,7 @@ export interface MaskSettings {
 export interface RateLimitSettings {
   /** A pattern of NAMESPACE/POD. */
   readonly pods: string;
-  /** For each container. 0 means no limit. */
+  /** For each output stream of a container. 0 means no limit. */
   readonly bytesPerMinute: number;
 }
 

@@ -12,6 +12,7 @@ const sender = unit('shipping/sender');
 const loop = unit('shipping/sending-loop');
 const requests = unit('shipping/requests');
 const mask = unit('shipping/mask');
+const limit = unit('collector/rate-limit');
 const source = unit('collector/source');
 
 const FAULTS: Faults = {
@@ -138,6 +139,19 @@ const FAULTS: Faults = {
     'under a limit.',
     source,
   ],
+  'limit: the position passes the records that wait': [
+    'src/collector/assembler.ts',
+    'this.#limit?.heldFrom ?? Infinity',
+    'Infinity',
+    limit,
+  ],
+  'limit: a restart forgets the dropped lines': [
+    'src/collector/container.ts',
+    'saved?.allowances?.[stream]',
+    'undefined',
+    limit,
+  ],
+  'limit: the last lines are dropped too': ['src/collector/rate-limit.ts', '128 * 1024', '1', limit],
   'shipping: printed records are collected again': [
     SOURCE,
     'if (PRINTED_RECORD.test(text)) return false;',

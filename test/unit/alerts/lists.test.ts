@@ -41,6 +41,11 @@ test('a list is whole only if it is complete and has room for all ongoing proble
   for (const [trouble, found, expected] of [
     [[row('cart'), ended], {}, { isWhole: true, isCut: false }],
     [[row('cart'), ended], { troubleCount: 5 }, { isWhole: true, isCut: false }],
+    [
+      [row('cart'), { ...row('mail'), kind: 'limited' }],
+      { troubleCount: 5 },
+      { isWhole: true, isCut: false },
+    ],
     [[row('cart')], { troubleCount: 5 }, { isWhole: false, isCut: true }],
     [[row('cart')], { complete: false }, { isWhole: false, isCut: false }],
   ]) {

@@ -1,6 +1,7 @@
 // collector.rateLimits on a simulated node. test/simulation/collector.test.ts mixes limits with faults.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { Pods } from '../../../src/collector/pods.ts';
 import { droppedIn, isNotice, pathOf, SimulatedNode } from '../../simulation/collector/node.ts';
 
 const KiB = 1024;
@@ -80,34 +81,49 @@ test('a program that prints in bursts stays within its limit', () => {
     node.flood(200);
     node.run(5000);
   }
-  assert.ok(node.keptOf().length <= 11 * 256 + 2 * 128, `${node.keptOf().length} lines`);
+  assert.ok(node.keptOf().length <= 11 * 256 + 1, `${node.keptOf().length} lines`);
 });
 
-for (const stream of ['stdout', 'stderr'])
-  test(`a long trace that ends a flood on ${stream} arrives within seconds, with the lines after it`, () => {
-    const node = nodeOf({ multiline: true, rateLimits: [{ pods: '*/*', bytesPerMinute: 64 * KiB }] });
-    node.flood(3000, WEB, stream);
+for (const [state, isOver] of [
+  [{ state: { terminated: {} } }, true],
+  [{ state: { waiting: {} }, lastState: { terminated: {} } }, true],
+  [{ state: { running: {} }, restartCount: 1 }, true],
+  [{ state: { running: {} } }, false],
+  [{ state: { waiting: {} } }, false],
+] as const)
+  test(`the trace that ends a flood ${isOver ? 'arrives at once' : 'waits'} with ${JSON.stringify(state)}`, () => {
+    const pods = new Pods();
+    const metadata = { namespace: 'shop', name: 'web', uid: '0a' };
+    const status = { containerStatuses: [{ name: 'app', restartCount: 0, ...state }] };
+    pods.note([[{ type: 'ADDED', object: { metadata, status } }], '1', 1], 0);
+    const rateLimits = [{ pods: '*/*', bytesPerMinute: 64 * KiB }];
+    const node = nodeOf({ multiline: true, rateLimits }, { pods });
+    node.flood(3000, WEB, 'stderr');
     node.print(WEB, [...TRACE, 'exit status 1'], 'stderr');
-    const texts = node.run(6000).textsOf('web', 'stderr');
-    assert.ok(texts.at(-2).endsWith(TRACE.join('\n')));
-    assert.equal(texts.at(-1), 'exit status 1');
+    assert.equal(node.run(3000).keptOf().at(-1) === 'exit status 1', isOver);
+    assert.equal(node.droppedOf() > 0, isOver);
+    const [trace, last] = node.run(180_000).keptOf().slice(-2);
+    assert.deepEqual([trace.endsWith(TRACE.join('\n')), last], [true, 'exit status 1']);
   });
 
-test('a flood on stdout does not displace or delay the lines on stderr', () => {
+test('a flood on stdout neither drops nor delays a long report on stderr, or the lines after it', () => {
   const node = nodeOf();
   for (let second = 0; second < 30; second += 1) {
     node.flood(200);
+    if (second === 10) node.flood(250, WEB, 'stderr');
     node.print(WEB, [`error ${second}`], 'stderr');
     node.run(1000);
   }
-  assert.ok(node.textsOf('web', 'stderr').includes('error 27'));
-  assert.equal(
-    node
-      .run()
-      .textsOf('web', 'stderr')
-      .filter((text) => text.startsWith('error')).length,
-    30,
-  );
+  assert.equal(node.run(1000).textsOf('web', 'stderr').length, 280);
+});
+
+test('a collector that stops in the middle of a flood leaves no notice to the next', () => {
+  const node = nodeOf();
+  node.flood(1000);
+  node.run(1500).flood(1000);
+  node.stop();
+  node.start().run(500);
+  assert.ok(node.droppedOf() >= 1000 - KEPT);
 });
 
 test('the first matching entry applies, 0 is no limit, and excluded lines use no allowance', () => {

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { limitNoticeOf } from '../../../src/shipping/rejections.ts';
-import { ageOf, app, HOUR, MINUTE, rowOf, rowsOf } from '../../support/trouble.ts';
+import { ageOf, app, HOUR, looping, MINUTE, rowOf, rowsOf } from '../../support/trouble.ts';
 
 const NOTICE = limitNoticeOf({ lines: 1000, bytes: 200_000 });
 const busy = () => app().every(20, 3 * HOUR, 0, 'level=info msg=sent');
@@ -39,3 +39,8 @@ test('a limit never hides other trouble, and marks its row', async () => {
 
 test('a program’s own field of that name is no notice', async () =>
   assert.deepEqual(await rowsOf(busy().every(MINUTE, HOUR, 0, 'level=warn msg=full dropped_lines=5')), []));
+
+test('a notice is no part of the cause of a crash', async () => {
+  const row = await rowOf(looping(app(), 600, 0, NOTICE, 'level=error msg="shutting down"'));
+  assert.partialDeepStrictEqual(row, { kind: 'crash', cause: 'shutting down', limited: true });
+});
