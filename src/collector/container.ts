@@ -27,6 +27,8 @@ export interface Listener extends RecordListener {
 }
 
 const DAMAGED = 2;
+/** A flood on the other stream would soon rotate away the file with the lines that wait under a limit. */
+const HELD_BEHIND_BYTES_MAX = 16 * 1024 * 1024;
 /** For a notice about a log without any readable time. It is before the creation of any namespace. */
 const UNKNOWN_SECONDS = 1;
 
@@ -96,7 +98,9 @@ export class Container {
     for (const stream of this.#streams)
       if (chunk !== null) stream.idle((part) => msOf(this.#latest) - msOf(part));
       else if (!this.#rotations.isRotating) stream.idle(({ readMs }) => nowMs - readMs);
-    if (chunk === null) for (const limit of this.#limits) limit.idle(nowMs);
+    for (const limit of this.#limits)
+      if (chunk === null) limit.idle(nowMs);
+      else if (this.#rotations.end - limit.heldFrom > HELD_BEHIND_BYTES_MAX) limit.flush();
     return chunk !== null;
   }
 

@@ -40,13 +40,14 @@ export class Lane {
     this.isDeferred = isDeferred;
   }
 
-  add(tracked: Tracked, entry: Entry): void {
+  /** `chars` is how much of the log the entry stands for. */
+  add(tracked: Tracked, entry: Entry, chars = entry.text.length): void {
     this.sizeBytes += sizeOf(entry, this.entries.at(-1));
     this.entries.push(entry);
     const share = this.shares.get(tracked);
-    if (share === undefined) this.shares.set(tracked, { chars: entry.text.length, seconds: entry.seconds });
+    if (share === undefined) this.shares.set(tracked, { chars, seconds: entry.seconds });
     else {
-      share.chars += entry.text.length;
+      share.chars += chars;
       share.seconds = entry.seconds;
     }
   }

@@ -29,11 +29,11 @@ interface Question {
   absent: { readonly fromMs: number; readonly toMs: number } | null;
 }
 
-function endedRunsOf({ status = {} }: V1Pod): Map<string, number> {
-  const all = [status.initContainerStatuses, status.containerStatuses, status.ephemeralContainerStatuses];
+function endedRunsOf({ status }: V1Pod): Map<string, number> {
+  const all = [status?.initContainerStatuses, status?.containerStatuses, status?.ephemeralContainerStatuses];
   return new Map(
     all
-      .flatMap((statuses = []) => statuses)
+      .flatMap((statuses) => statuses ?? [])
       .map(({ name, restartCount, state, lastState }) => {
         // During a back-off, the count is still that of the run that has ended.
         const hasEnded = state?.terminated ?? (state?.waiting && lastState?.terminated);

@@ -68,10 +68,13 @@ export const addressOf = (
   { settings, nodeName }: Pick<Policy, 'settings' | 'nodeName'>,
 ): Address => ({ topic: header, sender: `${settings.clusterName}/nodes/${nodeName}` });
 
+/** `chars` is given if the entry stands for another amount of the log than its text. */
+type Add = (entry: Entry, chars?: number) => void;
+
 export class Source implements Listener {
   readonly names: Names;
   readonly #policy: Policy;
-  readonly #add: (entry: Entry) => void;
+  readonly #add: Add;
   readonly #isSelected: boolean;
   readonly #isOwnLogger: boolean;
   readonly #isExcluded: (text: string) => boolean;
@@ -81,7 +84,7 @@ export class Source implements Listener {
   #resource: Uint8Array = new Uint8Array();
 
   /** The collector reads its own container for the heartbeats even if that is not selected. */
-  constructor(names: Names, isSelected: boolean, policy: Policy, add: (entry: Entry) => void) {
+  constructor(names: Names, isSelected: boolean, policy: Policy, add: Add) {
     const { loggers, rateLimits } = policy.settings;
     this.names = names;
     this.#policy = policy;
@@ -172,10 +175,10 @@ export class Source implements Listener {
   onDropped(dropped: Dropped): void {
     if (!this.isCollected) return;
     if (this.#limit !== undefined) this.#policy.onDropped?.(this.#limit, dropped);
-    this.#addText(STDERR, dropped, limitNoticeOf(dropped));
+    this.#addText(STDERR, dropped, limitNoticeOf(dropped), dropped.bytes);
   }
 
-  #addText(stream: Stream, { seconds, nanos }: Time, text: string): void {
-    this.#add({ resource: this.#resource, attributes: STREAMS[stream], seconds, nanos, text });
+  #addText(stream: Stream, { seconds, nanos }: Time, text: string, chars?: number): void {
+    this.#add({ resource: this.#resource, attributes: STREAMS[stream], seconds, nanos, text }, chars);
   }
 }

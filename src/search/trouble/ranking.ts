@@ -32,7 +32,7 @@ function keysOf(host: string, { cluster, namespace }: Identity): string[] {
 export function ranked<Key extends Identity, Value extends Finding>(
   found: ReadonlyMap<Key, Value>,
 ): [Key, Value][] {
-  const ongoing = [...found].filter(([, { ended }]) => ended === undefined);
+  const ongoing = [...found].filter(([, { ended, kind }]) => ended === undefined && kind !== 'limited');
   const byName = new Map(ongoing.map(([one]) => [keyOf(one.cluster, one.namespace, one.name), one]));
   const callers = new Map<Key, number>();
   for (const [caller, { cause = '', kind }] of ongoing) {

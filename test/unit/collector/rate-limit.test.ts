@@ -170,6 +170,30 @@ test('if a pod is deleted while no collector runs, the waiting lines are reporte
   assert.deepEqual([others, node.keptOf().length - 1 + node.droppedOf() + lost], [[], 1000]);
 });
 
+test('on a full disk, a notice that cannot be written is reported with the bytes that it stands for', () => {
+  const list = [];
+  const reserve = { read: () => list, write: (_, containers) => Object.assign(list, containers) };
+  const node = nodeOf({}, { reserve });
+  node.flood(10);
+  node.run(2000).store.fate = () => 'refused';
+  node.flood(2000);
+  node.run(1000).stop();
+  node.store.fate = () => 'done';
+  node.files.removeAll(WEB);
+  const [notice] = node.start().run().textsOf('web').filter(isNotice);
+  assert.equal(Number(/lost_bytes=(\d+)/.exec(notice)[1]), 2000 * KiB);
+});
+
+test('waiting lines are stored before a flood on the other stream rotates their file away', () => {
+  const node = nodeOf({ rateLimits: [{ pods: '*/*', bytesPerMinute: 64 * KiB }] });
+  node.flood(180, WEB, 'stderr');
+  for (let file = 0; file < 3; file += 1) {
+    node.print(WEB, Array(100).fill('x'.repeat(64 * KiB)));
+    node.run(1000).rotate(WEB, 4);
+  }
+  assert.equal(node.run(1000).textsOf('web', 'stderr').length, 180);
+});
+
 test('a private key stays masked if a kill falls between its dropped and its waiting lines', () => {
   const node = nodeOf();
   const body = Array.from(
