@@ -30,6 +30,7 @@ import { tableExport } from './pods/export.ts';
 import { growth } from './pods/growth.ts';
 import { history } from './pods/history.ts';
 import { ingestCost } from './pods/ingest.ts';
+import { lineCost } from './pods/line-cost.ts';
 import { wholePath } from './pods/path/work.ts';
 import { repeats } from './pods/repeats.ts';
 import { scans } from './pods/scans.ts';
@@ -225,6 +226,7 @@ const WORKS: { readonly [Name in keyof Results]: () => Promise<Results[Name]> } 
     }),
   ready,
   'web-ui': webUi,
+  'line-cost': lineCost,
   search: () => search(podsText('1000'), whole('seconds', SECONDS, '20')),
   'beside-searches': () =>
     besideSearches(podsText('20'), whole('seconds', SECONDS, '12'), whole('runs', [0, 100], '5')),

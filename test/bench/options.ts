@@ -41,6 +41,7 @@ const USAGE = `usage: npm run bench -- WORK [--json] [flags]
   bucket      [--mebibytes N]                                a log of ten times the volume, in an S3 server
   backups     [--topics N] [--size BYTES] [--runs N]         the requests of backups while N topics write, and their price
   length      [--size BYTES] [--seconds N] [--records N]     appends, reads and starts with a long log
+  line-cost                                                  whether one line's cost grows faster than the line, in each format
   web-ui                                                     a first visit of the web UI, until its rows and its chart
   idle        [--seconds N] [--members N]                    memory and CPU use of idle loggers
   ready                                                      time until a restarted follower is ready

@@ -22,6 +22,7 @@ import { exportReport } from './pods/export.ts';
 import { growthReport } from './pods/growth.ts';
 import { historyReport } from './pods/history.ts';
 import { ingestReport } from './pods/ingest.ts';
+import type { LineCostResult } from './pods/line-cost.ts';
 import { wholePathReport } from './pods/path/work.ts';
 import { repeatsReport } from './pods/repeats.ts';
 import { scansReport } from './pods/scans.ts';
@@ -300,6 +301,16 @@ const REPORTS = {
   bucket,
   length,
   idle,
+  'line-cost': ({ cases, worst }: LineCostResult): Report => ({
+    title: 'The cost of one line of 1, 10 and 100 kB',
+    rows: worst.map(({ step, format, grownBy, nanosPerByte, growth }) => ({
+      case: `${step}: ${format}, with more ${grownBy}`,
+      'ns per byte': nanosPerByte.join(', '),
+      growth,
+      goal: 'at most 2',
+    })),
+    method: `The worst of ${cases} cases. Growth is the cost of a byte in the longest line ÷ its highest cost in the shorter ones.`,
+  }),
   'web-ui': ({ rowsMs, chartMs }: WebUiResult): Report =>
     oneRun('A first visit of the web UI', { 'first rows, ms': rowsMs, 'chart, ms': chartMs }),
   overload,

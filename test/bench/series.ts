@@ -96,6 +96,7 @@ export const OFF_PAGE: Series = {
   compaction: ['compaction --mebibytes 1024 --keys 1000000'],
   silent: ['silent'],
   fill: ['fill'],
+  'line-cost': ['line-cost'],
 };
 
 /** What `npm run bench` measures when no work is named. */
