@@ -55,7 +55,9 @@ test('without a topic, a limited token may only look at the cluster and at listi
       if ((await ask(token, `${call}?unknown`)).status !== 403) allowed.push(call.replace('/api/v1', ''));
     return allowed.sort();
   };
-  const open = ['groups', 'history', 'members', 'stats', 'status', 'topics'].map((name) => `GET /${name}`);
+  const open = ['groups', 'history', 'members', 'permissions', 'stats', 'status', 'topics'].map(
+    (name) => `GET /${name}`,
+  );
   assert.deepEqual(await allowedFor('limited'), open);
   const ofDefault = (await allowedFor('default')).filter((call) => !open.includes(call));
   assert.ok(
