@@ -653,7 +653,7 @@ export const SWITCHES: Readonly<Record<string, Switch>> = {
   'collector.excludeContainers': ofCollector(['istio-*'], '"istio-*"', COLLECTOR_SETTINGS),
   'collector.rateLimits': ofCollector(
     [{ pods: 'shop/*', bytesPerMinute: '1Mi' }],
-    '1048576',
+    '"bytesPerMinute": 1048576,',
     COLLECTOR_SETTINGS,
   ),
   'collector.excludeLines': ofCollector(['GET /healthz'], '"GET /healthz"', COLLECTOR_SETTINGS),

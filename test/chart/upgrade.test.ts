@@ -89,14 +89,17 @@ describe('an upgrade from the last release', () => {
 
   for (const [name, parameters] of Object.entries({ local: PODS, remote: REMOTE })) {
     // builtin.test.ts has the watcher's account and the rights of both.
-    it(`changes only the version, the rights and one setting of a ${name} built-in collector`, async () => {
+    it(`changes only the version, the rights and two settings of a ${name} built-in collector`, async () => {
       const collectorOf = async (chart: string) => {
         const objects = (await template(chart, [...parameters, '--set=image.tag=custom']))
           .filter(({ metadata }) => metadata.labels['app.kubernetes.io/component'] === 'collector')
           .filter(({ kind }) => !/Role|ServiceAccount/.test(kind));
         for (const { kind, metadata, data, spec } of objects) {
           metadata.labels = null;
-          if (data) data['config.json'] = data['config.json'].replace('  "hasWatcher": true,\n', '');
+          if (data)
+            data['config.json'] = data['config.json']
+              .replace('  "hasWatcher": true,\n', '')
+              .replace('  "rateLimits": [],\n', '');
           if (spec?.template) spec.template.metadata.annotations['checksum/config'] = null;
           if (kind === 'Deployment') spec.template.spec.serviceAccountName = null;
         }
