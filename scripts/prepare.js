@@ -15,7 +15,7 @@ const npm = (...words) => execFileSync('npm', words, { env, encoding: 'utf8' });
 
 // npm runs this script twice.
 if (NPMS_CLONE.test(clone) && !existsSync('dist')) {
-  if (existsSync('node_modules/esbuild')) npm('run', 'build');
+  if (existsSync('node_modules/tsdown')) npm('run', 'build');
   else npm('ci', '--include=dev', '--no-audit', '--no-fund'); // which runs this script again
   undoGlobalLink();
 }

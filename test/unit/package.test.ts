@@ -12,9 +12,8 @@ test('every package that the programs load is in dependencies', () => {
   );
   for (const name of ['@kubernetes/client-node', 'consul', 'fastify', 'prom-client', 'pino'])
     assert.ok(loaded.includes(name), name);
-  // Only a clone bundles the web UI when it runs. test/install checks that the package and a git install serve it.
   assert.deepEqual(
     [...new Set(loaded)].filter((name) => !(name in dependencies)),
-    ['esbuild'],
+    [],
   );
 });
