@@ -31,12 +31,7 @@ export const ALERT_MUTANTS = mutantsOf({
   'alerts: any readable topic counts as a permission': [LISTS, 'selects(topics, name)', 'name', lists],
   'alerts: an incomplete list counts as whole': [LISTS, 'complete && !isCut', '!isCut', lists],
   'alerts: a cut list counts as whole': [LISTS, 'complete && !isCut', 'complete', lists],
-  'alerts: problems that have ended cut the list': [
-    LISTS,
-    ' && trouble.at(-1)?.ended === undefined',
-    '',
-    lists,
-  ],
+  'alerts: problems that have ended cut the list': [LISTS, ' && last?.ended === undefined', '', lists],
   'alerts: a problem that has ended alerts': [LISTS, 'row.ended === undefined && ', '', lists],
   'alerts: a row that was not examined alerts': [LISTS, 'complete || cause !== undefined', 'true', lists],
   'alerts: the only cluster has no label': [LISTS, 'workloads, ANY_CLUSTER)', 'workloads)', lists],
