@@ -15,10 +15,11 @@ export const statusOf = (api: string): Promise<Status | null> => get(`${api}/api
 export async function takeoverOf(api: string, epoch: number): Promise<LeadershipEpoch | null> {
   const deadlineMs = performance.now() + WRITES_TIMEOUT_MS;
   while (performance.now() < deadlineMs) {
+    // First, because a request in the middle of the takeover would delay it.
+    await sleep(REPEAT_MS);
     const history = await get<{ readonly epochs: readonly LeadershipEpoch[] }>(`${api}/api/v1/history`);
     const takeover = history?.epochs.find((each) => each.epoch === epoch);
     if (takeover?.reason && takeover.withoutWritesMs !== null) return takeover;
-    await sleep(REPEAT_MS);
   }
   return null;
 }
