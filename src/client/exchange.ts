@@ -17,6 +17,8 @@ import type { Retry } from './settings.ts';
 const MAX_REDIRECTS = 3;
 /** The first wait after every address was tried. */
 const RETRY_FIRST_MS = 10;
+/** Discovery waits this long if there are other addresses. They redirect the call anyway, and its requests would delay the election. */
+const ELECTION_MS = 30;
 /** Applies if a retryable response has no Retry-After. Short, since the logger is running. */
 const DEFAULT_RETRY_AFTER_MS = 50;
 /** A server's Retry-After is extended by up to this fraction, so clients do not all retry at once. */
@@ -198,7 +200,8 @@ export class Exchange<T> {
     if (failure.busy) addresses.busy(url, postponedMs);
     else {
       addresses.failed(url, postponedMs);
-      if (this.#policy.leaderOnly) this.#endSearch ??= this.#context.discovery.watch(null, 0);
+      const afterMs = addresses.seeds.length > 1 ? ELECTION_MS : 0;
+      if (this.#policy.leaderOnly) this.#endSearch ??= this.#context.discovery.watch(null, afterMs);
     }
     this.#failures += 1;
     const rounds = Math.floor((this.#failures - 1) / Math.max(1, addresses.seeds.length));
