@@ -5,7 +5,13 @@ import type { State } from '../replica/index.ts';
 /** A logger leads in one epoch or follows. A follower may know the established leader. */
 export type Role =
   | { readonly kind: 'leader'; readonly epoch: number }
-  | { readonly kind: 'follower'; readonly epoch: number; readonly leader: LeaderAddress | null };
+  | {
+      readonly kind: 'follower';
+      readonly epoch: number;
+      readonly leader: LeaderAddress | null;
+      /** While there is no leader: another logger that has won the election, and is about to lead. */
+      readonly winner?: LeaderAddress;
+    };
 
 /** Why a leader hands over. Only for the history of leaderships. */
 export type TransferReason = Extract<LeadershipReason, 'transfer' | 'shutdown' | 'unfit'>;

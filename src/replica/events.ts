@@ -71,7 +71,12 @@ export type ReplicaRole =
       readonly epoch: number;
       readonly leader: { readonly id: string; readonly api: string };
     }
-  | { readonly kind: 'leaderless'; readonly epoch: number };
+  | {
+      readonly kind: 'leaderless';
+      readonly epoch: number;
+      /** Another replica that has won the register, but accepts no records yet. */
+      readonly winner?: { readonly id: string; readonly api: string };
+    };
 
 /** Why leadership ended; also the label of a metric. */
 export type StepDownReason =

@@ -349,14 +349,16 @@ function reportRole(s: State): void {
     setRole(s, { kind: 'leading', epoch });
     return;
   }
-  const { leader } = s;
-  if (!s.leading && leader?.established && !failureDetector.leaderIsLost(s) && !isTakingOver(s)) {
+  const leader = s.leading || failureDetector.leaderIsLost(s) || isTakingOver(s) ? null : s.leader;
+  if (leader?.established) {
     const { id, api } = leader;
     if (role.kind === 'following' && role.epoch === leader.claim.epoch && role.leader.api === api) return;
     setRole(s, { kind: 'following', epoch: leader.claim.epoch, leader: { id, api } });
     return;
   }
-  if (role.kind !== 'leaderless') setRole(s, { kind: 'leaderless', epoch });
+  const winner = leader?.uid && s.byUid.has(leader.uid) ? { id: leader.id, api: leader.api } : undefined;
+  if (role.kind === 'leaderless' && role.winner?.api === winner?.api) return;
+  setRole(s, { kind: 'leaderless', epoch, ...(winner && { winner }) });
 }
 
 function setRole(s: State, role: ReplicaRole): void {

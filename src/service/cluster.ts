@@ -123,8 +123,8 @@ export class ClusterAccess implements Cluster {
     return this.#parts.log.lastTimestampMs;
   }
 
-  leaderKnown(): Promise<void> {
-    return this.#leaderWait.leaderKnown();
+  leaderKnown(orWinner?: boolean): ReturnType<Cluster['leaderKnown']> {
+    return this.#leaderWait.leaderKnown(orWinner);
   }
 
   leaderAbove(epoch: number, signal: AbortSignal): Promise<void> {

@@ -369,8 +369,11 @@ export interface Cluster {
   leadership():
     | { readonly leading: true }
     | { readonly leading: false; readonly leader: LeaderAddress | null };
-  /** Resolves once an established leader is known, which may be this logger, or after about a second. */
-  leaderKnown(): Promise<void>;
+  /**
+   * Resolves with null once an established leader is known, which may be this logger, or after about a second. With `orWinner`, it may
+   * resolve earlier, with another logger that has won the election.
+   */
+  leaderKnown(orWinner?: boolean): Promise<LeaderAddress | null>;
   /** Resolves once an established leader of a higher epoch is known, when `signal` aborts, or at once if too many requests wait. */
   leaderAbove(epoch: number, signal: AbortSignal): Promise<void>;
   /** True from the start until this logger has caught up, and while it trails the leader by seconds. It is not ready then. */

@@ -1,4 +1,5 @@
 // Requests that wait for an event: readers for a commit, appends for a leader. Every wait has a bound.
+import type { LeaderAddress } from '../contract/index.ts';
 import { LoggerError } from '../errors.ts';
 import type { Clock } from '../lib/clock.ts';
 import {
@@ -167,22 +168,34 @@ export class LeaderWait {
   readonly #clock: Pick<Clock, 'after'>;
   /** Wait for the epoch of the established leader, which may be this logger. */
   readonly #waiters = new Waiters();
+  /** As `#waiters`, but the winner of the election is enough. */
+  readonly #eager = new Waiters();
+  #winner: LeaderAddress | null = null;
 
   constructor(replicated: Pick<ReplicatedLog, 'onRole'>, maxWaiting: number, clock: Pick<Clock, 'after'>) {
     this.#clock = clock;
     this.#maxWaiting = maxWaiting;
-    replicated.onRole((role) =>
-      this.#waiters.set(role.kind === 'leader' || role.leader !== null ? role.epoch : NO_LEADER),
-    );
+    replicated.onRole((role) => {
+      const isEstablished = role.kind === 'leader' || role.leader !== null;
+      this.#winner = isEstablished ? null : (role.winner ?? null);
+      this.#waiters.set(isEstablished ? role.epoch : NO_LEADER);
+      this.#eager.set(isEstablished || this.#winner ? role.epoch : NO_LEADER);
+    });
   }
 
-  /** Resolves once an established leader is known, which may be this logger; after LEADER_WAIT_MS at the latest. */
-  leaderKnown(): Promise<void> {
-    return within(this.#clock, LEADER_WAIT_MS, (signal) => this.leaderAbove(NO_LEADER, signal));
+  /** Implements `Cluster.leaderKnown`. Waits for at most LEADER_WAIT_MS. */
+  async leaderKnown(orWinner = false): Promise<LeaderAddress | null> {
+    const waiters = orWinner ? this.#eager : this.#waiters;
+    await within(this.#clock, LEADER_WAIT_MS, (signal) => this.#wait(waiters, NO_LEADER, signal));
+    return orWinner ? this.#winner : null;
   }
 
   /** Resolves once an established leader of a higher epoch is known, when `signal` aborts, or at once when too many wait. */
-  async leaderAbove(epoch: number, signal: AbortSignal): Promise<void> {
-    if (this.#waiters.waiting < this.#maxWaiting) await this.#waiters.wait(epoch, signal);
+  leaderAbove(epoch: number, signal: AbortSignal): Promise<void> {
+    return this.#wait(this.#waiters, epoch, signal);
+  }
+
+  async #wait(waiters: Waiters, above: number, signal: AbortSignal): Promise<void> {
+    if (this.#waiters.waiting + this.#eager.waiting < this.#maxWaiting) await waiters.wait(above, signal);
   }
 }

@@ -171,6 +171,11 @@ export class TestLogger {
     this.#become({ kind: 'follower', epoch, leader });
   }
 
+  /** Another logger has won the election, but does not lead yet. */
+  expect(winner: LeaderAddress): void {
+    this.#become({ kind: 'follower', epoch: this.role.epoch, leader: null, winner });
+  }
+
   /** Becomes the leader of the next epoch. */
   async leadAgain(): Promise<void> {
     const epoch = this.role.epoch + 1;

@@ -7,6 +7,7 @@ import type { LoggerService } from '../../service/index.ts';
 import type { ApiContext } from '../context.ts';
 import type { Answer } from '../problems.ts';
 import { FORWARDED, type Forwarded, type LeaderAnswer } from './forwarder.ts';
+import { isLeaderKnown } from './redirect.ts';
 
 export interface Delivery {
   readonly request: Forwarded;
@@ -33,6 +34,7 @@ export async function deliver(delivery: Delivery, context: ApiContext): Promise<
   let unknown: LoggerError | null = null;
   for (let pauseMs = PAUSE_FIRST_MS; ; pauseMs = Math.min(2 * pauseMs, PAUSE_MAX_MS)) {
     const leaderId = delivery.request.isAppend ? undefined : leaderOf(service)?.id;
+    const triedEpoch = leaderEpochOf(service);
     try {
       const answer = await attempt(delivery, context);
       if (answer.status >= 429 && unknown !== null) throw unknown;
@@ -47,10 +49,22 @@ export async function deliver(delivery: Delivery, context: ApiContext): Promise<
       if (leaderId !== undefined && leaderOf(service)?.id !== leaderId)
         deadlineMs = performance.now() + bounds.leaderWaitMs;
       if (!mayRepeat || performance.now() > deadlineMs) throw unknown ?? error;
-      await delay(pauseMs);
+      await pause(pauseMs, triedEpoch, service);
       if (delivery.left.aborted) throw unknown ?? error;
     }
   }
+}
+
+const leaderEpochOf = (service: LoggerService): number =>
+  isLeaderKnown(service) ? service.cluster.epoch : -1;
+
+/** Ends early if another leadership than `triedEpoch` begins. */
+async function pause(ms: number, triedEpoch: number, service: LoggerService): Promise<void> {
+  const over = new AbortController();
+  const elapsed = delay(ms).then(() => over.abort());
+  await service.cluster.leaderAbove(triedEpoch, over.signal);
+  // That wait also ends at once if too many requests wait.
+  if (leaderEpochOf(service) <= triedEpoch) await elapsed;
 }
 
 async function attempt(delivery: Delivery, context: ApiContext): Promise<LeaderAnswer> {

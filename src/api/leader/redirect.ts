@@ -23,6 +23,20 @@ export function refuseUnlessLeading(service: LoggerService): void {
   throw new LeaderElsewhere(state.leader);
 }
 
+/**
+ * Holds an append during an election. A client that `isRedirected` is sent to the winner as soon as that is known, so it connects while
+ * the epoch starts. The winner holds the append in the same way.
+ */
+export async function awaitElection(service: LoggerService, isRedirected: boolean): Promise<void> {
+  const winner = await service.cluster.leaderKnown(isRedirected);
+  if (winner) throw new LeaderElsewhere(winner);
+}
+
+export function isLeaderKnown(service: LoggerService): boolean {
+  const state = service.cluster.leadership();
+  return state.leading || state.leader !== null;
+}
+
 /** For answers that must not be stale. */
 export async function confirmLeadership(service: LoggerService): Promise<void> {
   refuseUnlessLeading(service);

@@ -27,7 +27,8 @@ import type { ApiLimits } from '../bounds.ts';
 import { placeInLine } from '../connections/line.ts';
 import type { ApiContext, Sample } from '../context.ts';
 import { isSequenceTaken } from '../ingest/store.ts';
-import { refuseUnlessLeading } from '../leader/redirect.ts';
+import { wantsForwarding } from '../leader/forward.ts';
+import { awaitElection, isLeaderKnown, refuseUnlessLeading } from '../leader/redirect.ts';
 import { json, type Operation } from '../openapi.ts';
 import { CODING_PARAMETER, PRODUCER_ERRORS, PRODUCER_PARAMETERS } from '../request/append-fields.ts';
 import { type BodyLimit, receiveBody, refuseDeclaredSize } from '../request/body.ts';
@@ -58,8 +59,8 @@ async function append(
   context: ApiContext,
 ): Promise<AppendResult> {
   const { service, limits } = context;
-  // During a takeover, wait a moment for the new leader. The condition saves an `await` in the usual case.
-  if (!isLeaderKnown(service)) await service.cluster.leaderKnown();
+  // The condition saves an `await` in the usual case.
+  if (!isLeaderKnown(service)) await awaitElection(service, !wantsForwarding(request));
   // Sends clients to the leader before they send a body. The check that keeps the log safe is in the driver (`Proposals.propose`), since
   // leadership may end at any time after this one.
   refuseUnlessLeading(service);
@@ -134,11 +135,6 @@ async function admit(
     place.leave();
     ticket.leave();
   }
-}
-
-function isLeaderKnown(service: LoggerService): boolean {
-  const state = service.cluster.leadership();
-  return state.leading || state.leader !== null;
 }
 
 /** Refuses what the header fields alone show to be wrong. Returns the media type of the body. */

@@ -131,7 +131,8 @@ export class ReplicationDriver implements ReplicatedLog {
   get role(): Role {
     const { role } = this.#replica.state;
     if (role.kind === 'leading') return { kind: 'leader', epoch: role.epoch };
-    return { kind: 'follower', epoch: role.epoch, leader: role.kind === 'following' ? role.leader : null };
+    if (role.kind === 'following') return { kind: 'follower', epoch: role.epoch, leader: role.leader };
+    return { kind: 'follower', epoch: role.epoch, leader: null, ...(role.winner && { winner: role.winner }) };
   }
   get commit(): number {
     return this.#replica.state.commit;

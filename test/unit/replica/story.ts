@@ -36,6 +36,7 @@ interface Actor {
   held: Event[] | null;
   /** The type of events that are held; null holds all. */
   heldType: Event['type'] | null;
+  wasLeaderless?: boolean;
 }
 
 interface Wire {
@@ -138,6 +139,7 @@ export class Story {
       actor.streams.clear();
       actor.held = null;
       actor.epochEntry = null;
+      actor.wasLeaderless = true;
       const self = { id, uid: disk.uid, peer: `${id}:1` };
       const newIncarnation = (): string => {
         this.#incarnations += 1;
@@ -355,6 +357,9 @@ export class Story {
         this.say(`${actor.id} commits ${effect.commit}`);
         break;
       case 'role':
+        // The trace omits news about the winner of an election.
+        if (effect.role.kind === 'leaderless' && actor.wasLeaderless) break;
+        actor.wasLeaderless = effect.role.kind === 'leaderless';
         this.say(
           `${actor.id} is ${effect.role.kind}, epoch ${effect.role.epoch}${effect.reason ? ` (${effect.reason})` : ''}`,
         );

@@ -10,7 +10,7 @@ import { gzipSync } from 'node:zlib';
 import { request } from 'undici';
 import { Http } from '../../../../src/client/http.ts';
 import { accessOf } from '../../../../src/client/settings.ts';
-import { BATCH_TYPE } from '../../../../src/contract/index.ts';
+import { BATCH_TYPE, FOLLOWS_REDIRECTS } from '../../../../src/contract/index.ts';
 import { Audit, ROLES, Tokens } from '../../../../src/security/index.ts';
 import { assertProblem, LIMITS, open, post, RawClient, send, startApi, until } from '../../../support/api.ts';
 import { Authority } from '../../../support/authority.ts';
@@ -180,6 +180,23 @@ test('a refusal by a former leader is retried at the next one', async (t) => {
     follower.logger.follow({ id: 'leader', api: leader.url });
     assert.equal((await answer).status, 201);
   }
+});
+
+test('during an election, a redirect names the winner at once, but forwarding waits until it leads', async (t) => {
+  const { leader, follower } = await pair(t);
+  const winner = { id: 'leader', api: leader.url };
+  const waits = t.mock.method(follower.service.cluster, 'leaderKnown');
+  follower.logger.follow(null);
+  const forwarded = post(follower, 'a', headers);
+  const redirected = post(follower, 'b', { ...headers, [FOLLOWS_REDIRECTS]: 'true' });
+  await until('both wait', () => waits.mock.callCount() === 2);
+  follower.logger.expect(winner);
+  assert.equal((await redirected).headers.location, `${leader.url}/api/v1/log`);
+  assert.equal(follower.service.cluster.status().leader, null);
+  assert.deepEqual(await leader.logger.values(), []);
+  follower.logger.follow(winner);
+  assert.equal((await forwarded).status, 200);
+  assert.deepEqual(await leader.logger.values(), ['a']);
 });
 
 test('a follower that becomes the leader stores the append that it holds', async (t) => {
