@@ -82,7 +82,7 @@ export function leadershipGauges(
   read(
     'promised_epoch',
     'Highest epoch that this logger has promised to follow',
-    () => replicated.state.durable.promisedEpoch,
+    () => replicated.state.promised?.epoch ?? 0,
   );
   read('is_member', '1 while this logger is a member, as far as it knows', () =>
     bit(replicated.members.some(({ uid }) => uid === log.uid)),

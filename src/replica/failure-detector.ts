@@ -139,10 +139,10 @@ export function trackLoss(s: State): void {
   s.electionAtMs = Math.max(s.electionAtMs, s.nowMs + rankDelayMs(s));
 }
 
-/** Candidates start at different times by rank, which needs no randomness. */
+/** Candidates start at different times by rank, which needs no randomness. The first of those that are connected waits for nobody. */
 export function rankDelayMs(s: State): number {
-  const uids = (s.seen?.value?.members ?? s.membersSeen).map(({ uid }) => uid).sort();
-  return Math.max(0, uids.indexOf(s.config.self.uid)) * s.config.timings.rankStepMs;
+  const before = (s.seen?.value?.members ?? s.membersSeen).filter(({ uid }) => uid < s.config.self.uid);
+  return before.some(({ uid }) => s.byUid.has(uid)) ? before.length * s.config.timings.rankStepMs : 0;
 }
 
 /** This process was paused, so silence during that time says nothing about the others. */

@@ -33,8 +33,16 @@ export const promisedEpoch = (s: State): number => s.promised?.epoch ?? 0;
 export const mayPromise = (s: State, claim: Claim): boolean =>
   claim.epoch > promisedEpoch(s) || sameClaim(claim, s.promised);
 
-export const isPromiseStored = (s: State): boolean =>
-  s.durable.promisedEpoch === s.promised?.epoch && s.durable.promisedIncarnation === s.promised.incarnation;
+export const hasClaim = (state: DurableState, claim: Claim): boolean =>
+  state.promisedEpoch === claim.epoch && state.promisedIncarnation === claim.incarnation;
+
+/** A replica that restarts with this state refuses all that a promise to `claim` rules out. */
+const covers = (state: DurableState, claim: Claim): boolean =>
+  state.promisedEpoch > claim.epoch || hasClaim(state, claim);
+
+/** A write in progress counts too, because it may replace a claim that was stored in advance by a lower one. */
+const isPromiseStored = ({ promised, durable, storing }: State): boolean =>
+  promised !== null && covers(durable, promised) && (!storing || covers(storing.state, promised));
 
 /** The current promise is on disk, so it holds after a restart. */
 export const promiseHolds = (s: State): boolean => isPromiseStored(s) || !s.config.rules.promiseStored;

@@ -1,18 +1,11 @@
 // Rule 2: promises. A replica promises one incarnation per epoch. In memory a promise takes effect at once and ends everything
 // of lower epochs: leadership, candidacy, streams and acknowledgements. The answer waits until the promise and every appended
-// byte are on disk, and no change of the log is in progress.
+// byte are on disk, and no change of the log is in progress. To shorten that wait, a claim that has won the register is stored in advance.
 import { learnLeader } from './failure-detector.ts';
 import { durablePosition, isSettled, position, wantSync } from './journal.ts';
 import type { PromiseRequest } from './messages.ts';
 import { compareVersions, sameClaim, sameMembers } from './position.ts';
-import {
-  isPromiseStored,
-  isReplaced,
-  mayPromise,
-  promisedEpoch,
-  promiseHolds,
-  uncertainty,
-} from './predicates.ts';
+import { hasClaim, isReplaced, mayPromise, promisedEpoch, promiseHolds, uncertainty } from './predicates.ts';
 import { voidReceiver } from './receiver.ts';
 import { learnMembers } from './register.ts';
 import { endSenders } from './sender.ts';
@@ -67,16 +60,27 @@ export function answerPromise(s: State): void {
   emit(s, { type: 'send', link, message });
 }
 
+/**
+ * The promise, or a higher claim that has won the register and will ask for one. That claim takes effect only with its request or a
+ * restart. It must have won: otherwise a restart would end a leadership that nobody can replace while Consul is down.
+ */
+function claimToStore({ promised, candidate, leading, leader }: State): Claim | null {
+  const own = candidate?.phase === 'taken' ? candidate.claim : null;
+  const winner = own ?? leading?.transfer?.successor?.claim ?? leader?.claim;
+  return promised && winner && winner.epoch > promised.epoch ? winner : promised;
+}
+
 /** Stores the promise and the known members if they changed. One write at a time; the next has the newest state. */
 export function storeState(s: State): void {
   if (s.storing) return;
-  const stored = isPromiseStored(s) || s.promised === null || !s.config.rules.promiseStored;
+  const claim = s.config.rules.promiseStored ? claimToStore(s) : null;
+  const stored = claim === null || hasClaim(s.durable, claim);
   const known = compareVersions(s.durable.membersVersion, s.membersVersion) >= 0;
   const sameCertainty = s.uncertain === (s.durable.uncertain ?? false);
   if (stored && known && sameCertainty && sameMembers(s.durable.members, s.membersSeen)) return;
   const state: DurableState = {
-    promisedEpoch: s.config.rules.promiseStored ? promisedEpoch(s) : 0,
-    promisedIncarnation: s.config.rules.promiseStored ? (s.promised?.incarnation ?? null) : null,
+    promisedEpoch: claim?.epoch ?? 0,
+    promisedIncarnation: claim?.incarnation ?? null,
     members: s.membersSeen,
     membersVersion: s.membersVersion,
     ...uncertainty(s),

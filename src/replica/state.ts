@@ -129,15 +129,15 @@ export interface Change {
 
 export interface Transfer {
   readonly uid: string;
-  /** When the leader gives up and continues. A draining leader has a shorter deadline. */
+  /** When the leader gives up or, in phase `storing`, drains anyway. */
   deadlineMs: number;
   /** End of the log when the transfer began. The target is named only once it has everything below on disk. */
   readonly reachEnd: number;
   /**
-   * `nearing`: the target catches up. `named`: it was told to take the register. `draining`: it has the register, and we
-   * accept no more records.
+   * `nearing`: the target catches up. `named`: it was told to take the register. `storing`: it has the register, and we store its
+   * claim. `draining`: we accept no more records.
    */
-  phase: 'nearing' | 'named' | 'draining';
+  phase: 'nearing' | 'named' | 'storing' | 'draining';
   /** The target's claim and address once it has the register; null before. */
   successor: { readonly claim: Claim; readonly entry: LeaderEntry } | null;
 }

@@ -22,6 +22,8 @@ export interface Timings {
   readonly electionMs: number;
   /** How long a transfer may take before the leader gives up and continues. */
   readonly transferMs: number;
+  /** In a transfer: how long the old leader still accepts records while it stores its successor's claim. */
+  readonly storeMs: number;
   /** In a transfer: how long the new leader waits for the old one to commit its remaining records. */
   readonly drainMs: number;
   /** A change of members is dropped if the new member has not caught up after this. */
@@ -55,6 +57,7 @@ export const DEFAULT_TIMINGS: Timings = {
   yieldMs: 50,
   electionMs: 3000,
   transferMs: 3000,
+  storeMs: 50,
   drainMs: 300,
   changeMs: 10_000,
   bootstrapMs: 1000,

@@ -1,7 +1,8 @@
-// A planned handover, from both sides, in two steps that keep the pause for clients short:
+// A planned handover, from both sides, in three steps that keep the pause for clients short:
 // 1. The leader names a target whose log is nearly complete, and continues. The target takes the register (rules 1 and 8).
-// 2. Once the target has the register, the leader accepts no more records, waits until the target has all of them, and
-//    reports `drained`. Only then does the target collect promises (rule 2).
+// 2. Once the target has the register, all replicas store its claim in advance (promise.ts). The leader still continues.
+// 3. The leader accepts no more records, waits until the target has all of them, and reports `drained`. Only then does the
+//    target collect promises (rule 2), which need no further write.
 // Either side may be the first to learn from Consul that the target has the register, and informs the other. After a
 // deadline the leader continues, if the register is still its own.
 import { learnSuccessor } from './failure-detector.ts';
@@ -9,7 +10,7 @@ import { isNear } from './journal.ts';
 import { becomeLeader } from './leadership.ts';
 import type { Drained, SuccessorSeen, Taken, TakeOver } from './messages.ts';
 import { sameClaim } from './position.ts';
-import { identityOf, isMember, isSucceeded } from './predicates.ts';
+import { hasClaim, identityOf, isMember, isSucceeded } from './predicates.ts';
 import { type Candidate, emit, type Leadership, note, type State, type Transfer } from './state.ts';
 import { abandonElection, stepDown } from './step-down.ts';
 import type { Claim, LeaderEntry, Member, RegisterSnapshot, RegisterValue } from './types.ts';
@@ -75,6 +76,7 @@ export function advanceTransfer(s: State): void {
   const { leading } = s;
   const under = leading?.transfer;
   if (!leading || !under) return;
+  if (under.phase === 'storing' && under.successor) drainOnceStored(s, under, under.successor.claim);
   const follower = leading.followers.get(under.uid);
   if (s.nowMs > under.deadlineMs || (under.phase === 'nearing' && !follower)) {
     giveUp(s, leading);
@@ -124,7 +126,7 @@ export function onTaken(s: State, link: number, { claim, successor, leader }: Ta
   const { leading } = s;
   const uid = s.links.get(link)?.peer.uid;
   if (leading?.transfer && leading.transfer.uid === uid && sameClaim(claim, leading.claim))
-    drain(s, leading.transfer, successor, leader);
+    acceptSuccessor(s, leading.transfer, successor, leader);
   // We read the register before its winner had an answer, and have drained already: repeat our message.
   else if (sameClaim(successor, s.leader?.claim ?? null) && sameClaim(claim, s.promised))
     sayDrained(s, link, claim);
@@ -135,7 +137,7 @@ export function drainFor(s: State, leading: Leadership, { epoch, leader }: Regis
   const { transfer: under } = leading;
   const target = leading.members.find(({ id }) => id === leader.id)?.uid;
   if (!under || under.phase === 'nearing' || under.uid !== target) return false;
-  drain(s, under, { epoch, incarnation: leader.incarnation }, leader);
+  acceptSuccessor(s, under, { epoch, incarnation: leader.incarnation }, leader);
   return true;
 }
 
@@ -148,11 +150,18 @@ export function checkOwnClaim(s: State, leading: Leadership, value: RegisterValu
   if (!drainFor(s, leading, value)) stepDown(s, leading.transfer ? 'transferred' : 'register');
 }
 
-/** The target has the register, so we accept no more records. Clients wait now, so the deadline is short. */
-function drain(s: State, under: Transfer, claim: Claim, entry: LeaderEntry): void {
+/** The target has the register. */
+function acceptSuccessor(s: State, under: Transfer, claim: Claim, entry: LeaderEntry): void {
   if (under.phase !== 'named') return;
-  under.phase = 'draining';
+  under.phase = 'storing';
   under.successor = { claim, entry };
+  under.deadlineMs = s.nowMs + s.config.timings.storeMs;
+}
+
+/** The others store the claim at the same time as we do. From now on clients wait, so the deadline is short. */
+function drainOnceStored(s: State, under: Transfer, successor: Claim): void {
+  if (!hasClaim(s.durable, successor) && s.nowMs < under.deadlineMs) return;
+  under.phase = 'draining';
   under.deadlineMs = s.nowMs + 2 * s.config.timings.drainMs;
   emit(s, { type: 'hold', held: true });
 }
@@ -197,7 +206,8 @@ function predecessor(s: State, { transfer }: Candidate): number | null {
 
 /** Starts to lead. In a transfer, waits until our leader has drained, unless it is gone or too slow. */
 export function leadOnceDrained(s: State, candidate: Candidate): void {
-  const isDue = s.nowMs >= candidate.takenMs + s.config.timings.drainMs;
+  const { storeMs, drainMs } = s.config.timings;
+  const isDue = s.nowMs >= candidate.takenMs + storeMs + drainMs;
   if (isDue || predecessor(s, candidate) === null) becomeLeader(s, candidate);
 }
 

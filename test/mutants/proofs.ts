@@ -21,6 +21,18 @@ const FAULTS: Faults = {
     'Index: seen.index + 1 }',
     unit('consul/register'),
   ],
+  'a claim that was stored in advance counts while another write replaces it': [
+    'src/replica/predicates.ts',
+    ' && (!storing || covers(storing.state, promised))',
+    '',
+    safety,
+  ],
+  'a claim of the same epoch in the register replaces a stored promise': [
+    'src/replica/promise.ts',
+    'winner.epoch > promised.epoch',
+    'winner.epoch >= promised.epoch',
+    safety,
+  ],
   'a leader starts before what it adopts is on its disk': [
     LEADERSHIP,
     's.log.changing || comparePositions(durablePosition(s), from.position) !== 0',

@@ -626,6 +626,30 @@ const heldAppends: Schedule = async (cluster) => {
   await cluster.runFor(1000);
 };
 
+/**
+ * In a transfer, records are committed in the old epoch after the claim of the next one was stored. Then some of the loggers restart, and
+ * take that claim for their promise.
+ */
+const storedInAdvance: Schedule = async (cluster) => {
+  const leader = await begin(cluster, 5);
+  const [target, voter] = others(cluster, leader) as [Machine, Machine];
+  const { epoch } = leader.driver!.role;
+  leader.storage.slow.stateMs = 200;
+  leader.driver?.transfer(target.id).catch(() => undefined);
+  await until(cluster, 'the stored claim', () => (voter.driver?.state.durable.promisedEpoch ?? 0) > epoch);
+  cluster.burst(leader, 3);
+  await until(cluster, 'three more records', () => cluster.checker.ackedEnd >= 8);
+  if (voter.driver?.state.promised?.epoch !== epoch)
+    throw new Violation('the claim has taken effect too early');
+  leader.storage.slow.stateMs = 0;
+  const victims = [voter, ...[leader, target].filter(() => cluster.world.random.chance(0.5))];
+  for (const victim of victims) victim.crash(false);
+  for (const victim of victims) cluster.start(victim);
+  await cluster.runFor(3000);
+  cluster.burst(await leaderOf(cluster), 3);
+  await cluster.runFor(1000);
+};
+
 /** A leader that was cut off and replaced must not confirm its leadership, or it would serve stale linearizable reads. */
 const replacedReader: Schedule = async (cluster) => {
   const leader = await begin(cluster, 5);
@@ -672,6 +696,7 @@ export const SCHEDULES = {
   promiseThenBreak,
   promiseBeforeDisk,
   heldAppends,
+  storedInAdvance,
   replacedReader,
   ...CLOCK_SCHEDULES,
   ...TOPIC_SCHEDULES,
@@ -723,6 +748,7 @@ export const MACHINES: Readonly<Record<ScheduleName, number>> = {
   promiseThenBreak: 3,
   promiseBeforeDisk: 3,
   heldAppends: 3,
+  storedInAdvance: 3,
   replacedReader: 3,
   leapingClock: 3,
   clockBehindAtStart: 3,

@@ -116,9 +116,11 @@ test('an empty logger names the one that knows an earlier register', () => {
 test('a rebuild is refused while another logger leads, and done when this one is elected anyway', () => {
   const story = Story.begin(ALL, 'a', 'x1');
   assert.equal(rebuild(story, 'b'), 'b refuses: a leads or is about to');
+  story.writesLost = true;
   story.crash('a');
-  assert.equal(rebuild(story, 'c'), 'c rebuilt');
-  assert.equal(story.state('c').leading?.quorum, 'majority');
+  story.writesLost = false;
+  assert.equal(rebuild(story, 'b'), 'b rebuilt');
+  assert.equal(story.state('b').leading?.quorum, 'majority');
 });
 
 test('a rebuild is refused with the reason when Consul or the other loggers prevent it', () => {

@@ -66,6 +66,41 @@ test('rule 2: a leader accepts no records before its own promise is on disk', ()
   assert.equal(story.state('b').leading?.phase, 'serving');
 });
 
+test('rule 2: a claim that was stored in advance does not count while another write replaces it', () => {
+  const story = Story.begin(['a', 'b', 'c'], 'a', 'x1');
+  const backup = story.register;
+  const claim = { epoch: 9, incarnation: 'winner' };
+  const value = backup.value!;
+  const won = { ...value, epoch: 9, leader: { ...value.leader, id: 'c', incarnation: 'winner' } };
+  const tell = (snapshot: RegisterSnapshot) => story.event('b', { type: 'register', snapshot, token: null });
+  tell({ ...backup, index: backup.index + 1, value: won });
+  assert.equal(story.disks.get('b')!.state.promisedIncarnation, 'winner');
+  // After a restore of Consul, another claim wins the same epoch.
+  story.hold('b', 'state-stored');
+  const rival = { ...won, leader: { ...won.leader, incarnation: 'rival' } };
+  tell({ ...backup, index: backup.index + 2, value: rival });
+  askPromise(story, 'b', 'c', claim);
+  assert.equal(story.disks.get('b')!.state.promisedIncarnation, 'rival');
+  assert.ok(!story.sent.includes('b promised c'));
+  story.release('b');
+  assert.ok(story.sent.includes('b promised c'));
+  assert.equal(story.disks.get('b')!.state.promisedIncarnation, 'winner');
+});
+
+test('rule 2: a claim of the same epoch in the register never replaces a promise', () => {
+  const story = Story.begin(['a', 'b', 'c'], 'a', 'x1');
+  const { register } = story;
+  askPromise(story, 'b', 'c', { epoch: 9, incarnation: 'promised' });
+  const leader = { ...register.value!.leader, id: 'c', incarnation: 'rival' };
+  const snapshot = {
+    ...register,
+    index: register.index + 1,
+    value: { ...register.value!, epoch: 9, leader },
+  };
+  story.event('b', { type: 'register', snapshot, token: null });
+  assert.equal(story.disks.get('b')!.state.promisedIncarnation, 'promised');
+});
+
 test('rule 6: joint counting continues until the leader has stored the new members itself', () => {
   const story = new Story(['a', 'b', 'c', 'd']);
   story.start('a', 'b', 'c');

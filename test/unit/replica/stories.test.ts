@@ -309,6 +309,61 @@ test('a transfer: the target takes the register, the former leader drains, and f
   expect(story, HANDED_OVER);
 });
 
+test('a transfer: the leader commits records while all store the claim of the target, and the promises need no write', () => {
+  const story = Story.begin(['a', 'b', 'c'], 'a', 'x1');
+  story.hold('a', 'state-stored');
+  story.event('a', { type: 'transfer', to: 'c' });
+  story.pass(20);
+  for (const id of ['a', 'b', 'c']) {
+    assert.equal(story.disks.get(id)!.state.promisedEpoch, 3, id);
+    assert.equal(story.state(id).promised?.epoch, 2, id);
+  }
+  assert.equal(story.state('a').leading?.transfer?.phase, 'storing');
+  story.append('a', 'x2');
+  assert.equal(story.state('a').commit, 2);
+  for (const id of ['b', 'c']) story.hold(id, 'state-stored');
+  story.release('a');
+  assert.equal(story.state('c').leading?.phase, 'serving');
+  assert.equal(story.log('c'), story.log('a'));
+  assert.match(story.log('c'), /^x1 x2 .* 3@2$/);
+});
+
+test('a transfer does not wait long for a leader that cannot store the claim', () => {
+  const story = Story.begin(['a', 'b', 'c'], 'a', 'x1');
+  story.hold('a', 'state-stored');
+  story.event('a', { type: 'transfer', to: 'c' });
+  story.pass(DEFAULT_TIMINGS.storeMs + 10);
+  assert.ok(story.trace.includes('a is following, epoch 3 (transferred)'));
+  assert.equal(story.state('c').leading?.phase, 'serving');
+});
+
+test('a claim that has not won the register is not stored, so a restart does not end the leadership', () => {
+  const story = Story.begin(['a', 'b', 'c'], 'a', 'x1');
+  story.writesLost = true;
+  story.event('a', { type: 'transfer', to: 'c' });
+  story.pass(100);
+  assert.ok(story.state('c').candidate?.claim);
+  story.crash('b', 'c');
+  story.start('b', 'c');
+  story.pass(4000);
+  assert.deepEqual(story.state('a').role, { kind: 'leading', epoch: 2 });
+});
+
+test('the first connected member runs at once, and the others name it while its epoch starts', () => {
+  const story = Story.begin(['a', 'b', 'c'], 'a', 'x1');
+  story.hold('b', 'log-changed');
+  story.disconnect('a', 'c');
+  story.crash('a');
+  assert.deepEqual(story.state('c').role, {
+    kind: 'leaderless',
+    epoch: 2,
+    winner: { id: 'b', api: 'http://b' },
+  });
+  assert.deepEqual(story.state('b').role, { kind: 'leaderless', epoch: 2 });
+  story.crash('b');
+  assert.deepEqual(story.state('c').role, { kind: 'leaderless', epoch: 3 });
+});
+
 test('a transfer, Consul answers the target late: the former leader has read the register and informs it', () => {
   const story = Story.begin(['a', 'b', 'c'], 'a', 'x1');
   story.nextWrite = 'answered late';
