@@ -1,131 +1,18 @@
-// Renders docs/reference/cli.md from the command definitions, exit codes and hints of dlog.
-import { Command, Help } from '@commander-js/extra-typings';
+// Renders docs/reference/cli.md, which has what `--help` lacks. The commands, exit codes and error codes come from the code of dlog.
 import { commandsOf, defineCommands, nameOf } from '../src/cli/command-line.ts';
-import { withMatchOptions } from '../src/cli/commands/matching.ts';
-import { yesOption } from '../src/cli/confirm.ts';
-import { example, examples, type Parent } from '../src/cli/definition.ts';
+import type { Parent } from '../src/cli/definition.ts';
 import { EXIT_CODES, HINTS } from '../src/cli/failures.ts';
 import { ERRORS } from '../src/errors.ts';
 
-/** Details that are too long for the help. */
-const MORE: Readonly<Record<string, string>> = {
-  produce: 'The command stops at the first record that is rejected.',
-  logs: `The command also accepts \`rs/NAME\`, but not a Service. \`--previous\` needs the chart's collector, and covers up to 25 containers.
-\`--tail\` accepts up to 100,000 lines. \`-l\` matches the labels that a pod had when it wrote the line, and does not see labels with an empty value.
-New lines are printed as they arrive, so lines from different nodes may be a few seconds out of order.
-A global install of the package includes the plugin \`kubectl-dlog\`. On Windows, write \`kubectl dlog logs\`.
-
-| subject | behaviour |
-| --- | --- |
-| \`--tail N\` | Kubernetes Events since the first of the N lines are shown too, limited to the newest N, or to 20 if N is less than 20. |
-| repeated Events | Repeats of an Event are shown as one row that ends with a count such as \`(12 times)\`, until the container prints a line. With \`-f\`, a repeat is shown every five minutes. \`--json\` prints every Event, except with \`--tail\`, where a row has the field \`repeats\`. |
-| a query for Events | If the query uses \`stream:event\`, \`exit_code\`, \`restart_count\` or \`_cause\`, Events are counted and printed like log lines. \`--plain\` also prints Events for a query on \`reason\` or \`object\`, unless a container's line matches too. |
-| no kubeconfig | dlog connects to a logger on this machine, such as one started by \`npm start\`, unless a flag asks for Kubernetes. |
-| a name without a kind | The name selects the pod or workload with exactly that name. A hint lists other pods whose names contain it. |
-| \`-i\`, \`-e\`, \`-E\`, \`--exclude-pod\` | These flags take RE2 regular expressions, as in stern. dlog applies \`-i\` and \`-e\` on the client, to each line or whole stack trace, so a query is faster than these flags. |
-| flags that are accepted but have no effect | \`-t\`, \`--timestamps\`, \`--prefix\`, \`--all-containers\`, \`--all-pods\`, \`--init-containers\`, \`--ephemeral-containers\`, \`--ignore-errors\`, \`--max-log-requests\` and \`--no-follow\`. Spellings such as \`-l=app=web\` and \`--prefix=true\` are accepted too. |
-| a progress bar in a log line | dlog shows only the last state of the bar. All states are kept with \`--json\`, and with \`--plain\` when the output is a pipe. |
-| a slow Kubernetes authorizer | dlog waits up to half of \`--timeout\` for [namespaces whose access check is pending](search.md#missing-topics), and then reports that the output is incomplete. |
-| a node's clock is set back | Later lines can appear before earlier lines. \`dlog search --oldest-first\` shows the lines in the order in which they were stored. |`,
-  bench: `The latency of a record includes the time that it waits behind the other \`--in-flight\` records.`,
-};
-
-function helpOf(command: Parent): string {
-  let text = '';
-  command
-    .configureOutput({
-      writeOut: (part) => {
-        text += part;
-      },
-    })
-    .outputHelp();
-  return text;
-}
-
-/** Has only the argument and the options that the commands with a query share. */
-const queryCommand = withMatchOptions(new Command('dlog COMMAND')).helpOption(false);
-const queryTexts = [...queryCommand.registeredArguments, ...queryCommand.options].map(
-  ({ description }) => description,
-);
-const isOwn = ({ description }: { readonly description: string }): boolean =>
-  !queryTexts.includes(description);
-
-/** True only if the command shares all of them. Any other command keeps its whole help. */
-const takesQuery = ({ registeredArguments, options }: Parent): boolean =>
-  [...registeredArguments, ...options].filter((one) => !isOwn(one)).length === queryTexts.length;
-
-const YES = yesOption().description;
-const confirms = ({ options }: Parent): boolean => options.some(({ description }) => description === YES);
-
-/** Per command, not counting later examples that have a comment. The help has all of them. */
-const EXAMPLES_MAX = 2;
-/** An argument with so few words, such as "the topic", says no more than the usage and the description. */
-const OBVIOUS_WORDS_MAX = 4;
-
-/** An example that has only the command and plain names repeats the usage. */
-function fewerExamples(text: string): string {
-  const [help = '', list = ''] = text.split(/\nExamples?:\n/);
-  const kept = list
-    .split('\n')
-    .filter((line) => !/^(\s+[a-z][a-z\d-]*)*( --kube)?$/.test(line))
-    .filter((line, at) => at < EXAMPLES_MAX || line.includes('  # '));
-  return kept.length === 0
-    ? help
-    : `${help}${kept.length === 1 ? example(kept[0]?.trim() ?? '') : examples(...kept.map((line) => line.trim()))}\n`;
-}
-
-/** The help of a command without what the page has elsewhere: the global options, the query options, --yes and the subcommands. */
-function shortHelpOf(command: Parent): string {
-  const whole = new Help();
-  const isShown = takesQuery(command) ? isOwn : () => true;
-  const isObvious = ({ description }: { readonly description: string }): boolean =>
-    description.split(' ').length <= OBVIOUS_WORDS_MAX;
-  command.helpOption(false).configureHelp({
-    ...command.configureHelp(),
-    commandDescription: (of) => of.description().replace(' On a terminal, dlog asks for confirmation.', ''),
-    visibleArguments: (of) =>
-      of.registeredArguments.every(isObvious) ? [] : whole.visibleArguments(of).filter(isShown),
-    visibleOptions: (of) => whole.visibleOptions(of).filter((one) => isShown(one) && one.description !== YES),
-    // Without a description, only this list says what the command is for.
-    visibleCommands: (of) => (of.description() === '' ? whole.visibleCommands(of) : []),
-  });
-  const help = fewerExamples(helpOf(command));
-  // Without arguments, the usage only repeats the heading.
-  return command.registeredArguments.length === 0 ? help.replace(/^Usage: .*\n\n/, '') : help;
-}
-
-function section(command: Parent): string {
-  const name = nameOf(command) ?? '';
-  const after = [
-    takesQuery(command) ? 'Also takes the [query options](#query-options).' : undefined,
-    confirms(command) ? 'Needs [confirmation or `--yes`](#commands-that-cannot-be-undone).' : undefined,
-    MORE[name],
-  ].filter((text) => text !== undefined);
-  const help = shortHelpOf(command);
-  // Help that is one paragraph has no columns to keep.
-  const body = /\n\n|^Commands:/.test(help) ? `\`\`\`\n${help}\`\`\`\n` : help;
-  return `### dlog ${name}\n\n${body}${after.map((text) => `\n${text}\n`).join('')}`;
-}
-
-/** The groups of `dlog --help`, with a link to each command. */
+/** The groups of `dlog --help`, each with its commands and their subcommands. */
 function commandRows({ commands }: Parent): string {
   return [...Map.groupBy(commands, (command) => command.helpGroup())]
     .map(([task, group]) => {
-      const links = group.map((command) => `[${command.name()}](#dlog-${command.name()})`);
-      return `| ${task.replace(/:$/, '')} | ${links.join(', ')} |`;
+      const all = group.flatMap((command) => [command, ...commandsOf(command)]);
+      const names = all.map((command) => `\`${nameOf(command)}\``);
+      return `| ${task.replace(/:$/, '')} | ${names.join(', ')} |`;
     })
     .join('\n');
-}
-
-const globalOptions = (dlog: Parent): string =>
-  /^Global options:\n(.*?\n)\n/ms.exec(helpOf(dlog))?.[1]?.replace(/^ {2}/gm, '') ?? '';
-
-function queryOptions(dlog: Parent): string {
-  const names = commandsOf(dlog)
-    .filter(takesQuery)
-    .map((command) => `\`${nameOf(command)}\``);
-  const help = helpOf(queryCommand.configureHelp(dlog.configureHelp()));
-  return `The commands ${new Intl.ListFormat('en-GB').format(names)} share these options. [Search](search.md#queries) describes the query syntax.\n\n\`\`\`\n${help}\`\`\``;
 }
 
 const exitRows = Object.values(EXIT_CODES)
@@ -138,27 +25,14 @@ const ownCodes = Object.keys(HINTS)
   .join(', ');
 
 export function renderCli(): string {
-  const dlog = defineCommands();
   return `# dlog, the command line
 
-[Install dlog](start.md#install) and run it as \`dlog COMMAND\`, or run it [in a logger pod](#in-a-pod). Inside this
-repository, \`npx dlog COMMAND\` works too, but anywhere else npx would download an unrelated package. This page is generated from the code by \`npm run docs\`.
-
-\`\`\`sh
-dlog status                    # a logger on this machine, such as those of npm start
-dlog tail --follow --kube      # the log in your current Kubernetes context
-\`\`\`
+[Install dlog](start.md#install), or run it [in a logger pod](#in-a-pod). **\`dlog --help\` lists the global options, and \`dlog help COMMAND\` describes a command, with its options and examples.**
+This page has what the help lacks, and is generated by \`npm run docs\`. Options can come before or after the command.
 
 | task | commands |
 | --- | --- |
-${commandRows(dlog)}
-
-## Global options
-
-Options can come before or after the command.
-
-\`\`\`
-${globalOptions(dlog)}\`\`\`
+${commandRows(defineCommands())}
 
 ## How dlog finds the loggers
 
@@ -201,9 +75,9 @@ That needs permission to get the Secret.
 \`kubectl exec POD -- dlog COMMAND\` needs no options, even with TLS and tokens, because dlog reads the container's environment variables.
 It shares the logger's memory limit, so check long histories with \`dlog verify\` elsewhere.
 
-## Query options
+## Details of commands
 
-${queryOptions(dlog)}
+### Searches and timeouts
 
 Searches, counts and statistics keep running as long as they make progress, and show a progress bar on a terminal. \`--timeout\` limits the wait for each response,
 including any wait for a [free search slot](limits.md#search). Without \`--timeout\`, a count waits 5 s longer than the default.
@@ -211,11 +85,42 @@ including any wait for a [free search slot](limits.md#search). Without \`--timeo
 If you set \`--timeout\`, it also limits the total time of a count or statistic: dlog then prints the partial result and exits with code 69. In \`dlog mcp\` and \`dlog trouble\`,
 the timeout always limits the total time. With a \`--timeout\` below 150 s, the progress bar of a count appears only after its first request.
 
-## Commands
+### dlog logs
 
-\`dlog help COMMAND\` prints the help of one command, with more examples.
+The command also accepts \`rs/NAME\`, but not a Service. On Windows, write \`kubectl dlog logs\` in full.
 
-${commandsOf(dlog).map(section).join('\n')}
+| subject | behaviour |
+| --- | --- |
+| order | New lines are printed as they arrive, so lines from different nodes may be a few seconds out of order. If a node's clock is set back, later lines can appear before earlier lines. \`dlog search --oldest-first\` shows the stored order. |
+| \`--previous\` | It needs the chart's collector, and covers up to 25 containers. |
+| \`-l\` | It matches the labels that a pod had when it wrote the line, and does not see labels with an empty value. |
+| \`--tail N\` | N can be up to 100,000. Kubernetes Events since the first of the N lines are shown too, limited to the newest N, or to 20 if N is less than 20. |
+| repeated Events | Repeats of an Event are shown as one row that ends with a count such as \`(12 times)\`, until the container prints a line. With \`-f\`, a repeat is shown every five minutes. \`--json\` prints every Event, except with \`--tail\`, where a row has the field \`repeats\`. |
+| a query for Events | If the query uses \`stream:event\`, \`exit_code\`, \`restart_count\` or \`_cause\`, Events are counted and printed like log lines. \`--plain\` also prints Events for a query on \`reason\` or \`object\`, unless a container's line matches too. |
+| no kubeconfig | dlog connects to a logger on this machine, unless a flag asks for Kubernetes. |
+| a name without a kind | The name selects the pod or workload with exactly that name. A hint lists other pods whose names contain it. |
+| \`-i\`, \`-e\`, \`-E\`, \`--exclude-pod\` | These flags take RE2 regular expressions, as in stern. dlog applies \`-i\` and \`-e\` on the client, to each line or whole stack trace, so a query is faster than these flags. |
+| flags that are accepted but have no effect | \`-t\`, \`--timestamps\`, \`--prefix\`, \`--all-containers\`, \`--all-pods\`, \`--init-containers\`, \`--ephemeral-containers\`, \`--ignore-errors\`, \`--max-log-requests\` and \`--no-follow\`. Spellings such as \`-l=app=web\` and \`--prefix=true\` are accepted too. |
+| a progress bar in a log line | dlog shows only the last state of the bar. All states are kept with \`--json\`, and with \`--plain\` when the output is a pipe. |
+| a slow Kubernetes authorizer | dlog waits up to half of \`--timeout\` for [namespaces whose access check is pending](search.md#missing-topics), and then reports that the output is incomplete. |
+
+### dlog produce
+
+The command stops at the first record that is rejected. If it exits with ${EXIT_CODES.unknown.number} or ${EXIT_CODES.interrupted.number}, records that were not acknowledged may have been stored too. Any such records are stored once and in order.
+
+### dlog bench
+
+The latency of a record includes the time that it waits behind the other \`--in-flight\` records.
+
+### dlog restore
+
+The command fails unless the path is the data directory of a stopped logger. Each run gives the directory another new uid.
+With \`--from\`, a wrong URL creates no directory, and a second run asks for confirmation only if the source is different.
+
+### dlog unquarantine
+
+The command [restores a quarantined log](../how-to/recover.md#logs-in-quarantine) only if the logger has not yet become a member with its new log. If the command is interrupted, run it again.
+
 ## Output
 
 dlog prints one record per line. On a terminal it removes control characters, and to a file or a pipe it writes the bytes unchanged. Its own messages
@@ -252,31 +157,19 @@ go to stderr. With \`--json\`, each line of output is one JSON object:
 ## Commands that cannot be undone
 
 These commands first check their arguments, and then print the name of the cluster and what they are about to do on stderr. They continue only if you confirm on a terminal, or pass \`--yes\`. If stdin or stderr is not a terminal, as under \`kubectl exec\`, they fail with \`not-confirmed\` instead of asking.
-With \`--json\`, they describe their effects only in that question or error. For \`erase\` and \`topics trim\`, see [Erasure](erasure.md).
+With \`--json\`, they describe their effects only in that question or error. Besides those in the table, these commands include [\`restore\`](#dlog-restore) and [\`erase\`](erasure.md).
 
 | command | result with a wrong argument | result when run a second time |
 | --- | --- | --- |
-| \`topics delete\` | \`unknown-topic\`, and none of the topics is deleted | \`unknown-topic\` |
+| \`topics delete\` | \`unknown-topic\` | \`unknown-topic\` |
 | \`groups delete\` | \`no-such-group\` | \`no-such-group\` |
 | \`members remove\` | reports that the logger is not a member, removes the other named loggers, and exits with 0 | the same |
 | \`give-up\` | \`not-in-doubt\` | \`leader-present\` |
 | \`rebuild\` | \`no-such-member\` | \`leader-present\` |
-| \`restore\` | fails unless the path is the data directory of a stopped logger | gives the directory another new uid |
-| \`restore --from\` | fails for a wrong URL, and creates no directory | asks for confirmation only if the source is different |
 | \`bucket export --take-over\` | fails if there is no such backup or table | changes nothing |
 
-### Commands that ask only if records are affected
-
-These commands ask in the same way, but only if they may delete stored records or skip unread ones. Otherwise, they need no \`--yes\`.
-
-| command | when it asks |
-| --- | --- |
-| \`topics alter\` | A tighter retention, a smaller or different budget, or more compaction [affects stored records](topic-settings.md#changes-that-delete-records). |
-| \`topics create\` | Existing topics name the new topic in \`budget.topic\`, and exceed its \`budget.bytes\`. |
-| \`topics trim\` | The partition has records below the offset. |
-| \`groups reset\` | The group moves forward in a topic in which it has offsets. Choosing where a group starts in another topic skips nothing. |
-| \`tail --group\` | The group has unread records, and \`--key\` or \`--grep\` may leave some out, or \`--from\` passes some in a partition without an offset. |
-| \`bucket export --retention\` | The table has days that are older than the retention. A scheduled export therefore needs \`--yes\`, which the chart passes. |
+\`topics alter\`, \`topics create\`, \`topics trim\`, \`groups reset\`, \`tail --group\` and \`bucket export --retention\` ask in the same way, but only if they may [delete stored records](topic-settings.md#changes-that-delete-records) or skip unread ones.
+A reset skips nothing in a topic in which the group has no offsets, and \`tail --from\` skips records only in a partition without an offset. A scheduled export needs \`--yes\`, which the chart passes.
 
 ## Exit codes
 
@@ -284,19 +177,9 @@ These commands ask in the same way, but only if they may delete stored records o
 | --- | --- | --- |
 ${exitRows}
 
-If \`dlog produce\` exits with ${EXIT_CODES.unknown.number} or ${EXIT_CODES.interrupted.number}, records that were not acknowledged may have been stored too. Any such records are stored once and in order.
-
 ## Errors
 
-A command that fails prints the problem and a hint on stderr:
-
-\`\`\`
-$ dlog helth
-dlog: unknown command 'helth'
-hint: Did you mean health? Or see dlog --help
-\`\`\`
-
-With \`--json\`, the error on stderr is one JSON object: \`{"error": {"code", "message", "hint", "outcome", "exitCode"}}\`. \`outcome\` is
+A command that fails prints the problem and a hint on stderr. With \`--json\`, the error is one JSON object: \`{"error": {"code", "message", "hint", "outcome", "exitCode"}}\`. \`outcome\` is
 \`refused\`, \`unknown\` or \`none\`, or null for a command that writes nothing. \`code\` is stable across versions. It is either [an error code of the
 loggers](errors.md) or one of dlog's own codes: ${ownCodes}.
 `;

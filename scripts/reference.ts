@@ -65,7 +65,7 @@ Files with tokens, certificates and keys are reloaded when they change.
 
 A size in bytes may have a unit: \`k\`, \`M\`, \`G\` or \`T\` for powers of 1000, \`Ki\`, \`Mi\`, \`Gi\` or \`Ti\` for powers of 1024, each
 with or without \`B\`. A time in milliseconds may have the units \`ms\`, \`s\`, \`m\`, \`h\` and \`d\`. Examples: \`6Gi\`, \`1.5GB\`, \`7d\`,
-\`1h30m\`. The chart's values, [declared topics](../how-to/topics.md#declare-topics) and \`dlog topics --set\` accept the same units.
+\`1h30m\`. The chart's values, [declared topics](../how-to/topics.md#declare-topics) and \`dlog topics alter --set\` accept the same units.
 
 This page is generated from the code (\`npm run docs\`).
 

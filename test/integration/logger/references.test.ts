@@ -72,11 +72,14 @@ test('the references describe', async (t) => {
       const names = found(lists.join('\n'), /^ {2}([a-z-]+)/gm);
       return names.filter((name) => name !== 'help').map((name) => [...parent, name].join(' '));
     };
-    const sections = found(page('cli'), /^### dlog (.*)$/gm);
-    const parents = new Set(sections.filter((name) => name.includes(' ')).map((name) => name.split(' ')[0]));
+    const table = page('cli')
+      .split('\n\n')
+      .find((part) => part.startsWith('| task | commands |'));
+    const listed = found(table, /`([a-z -]+)`/g);
+    const parents = new Set(listed.filter((name) => name.includes(' ')).map((name) => name.split(' ')[0]));
     const commands = await offered();
     for (const parent of parents) commands.push(...(await offered(parent)));
-    assert.deepEqual(sections.sort(), commands.sort());
+    assert.deepEqual(listed.sort(), commands.sort());
   });
 
   await t.test('the JSON that commands print', async () => {

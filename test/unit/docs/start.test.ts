@@ -7,8 +7,12 @@ import { defineFlags } from '../../../src/stack/flags.ts';
 const read = (path: string): string => readFileSync(new URL(`../../../${path}`, import.meta.url), 'utf8');
 const page = read('docs/reference/start.md');
 
-test('the page of npm start contains its help', () => {
-  assert.ok(page.includes(`\`\`\`\n${defineFlags().helpInformation()}\`\`\``));
+test('the help of npm start describes every flag, including those that its page names', () => {
+  const command = defineFlags();
+  for (const { flags, description } of command.options) assert.notEqual(description, '', flags);
+  const named = page.match(/(?<=`(npm start -- |dlog start )?)--[a-z-]+/g);
+  assert.ok(named.length >= 5);
+  for (const flag of named) assert.match(command.helpInformation(), new RegExp(`^ {2}(-., )?${flag} `, 'm'));
 });
 
 test('the page of npm start describes every event, and no others', () => {
