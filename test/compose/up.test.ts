@@ -119,7 +119,7 @@ describe('docker compose', () => {
   step('the mended edit runs, on the same log', async () => {
     await terminal.pressCtrlC();
     await project.edit(EDITED, (text) => text.replace(TYPO, ''));
-    terminal = project.start('docker compose up --build');
+    terminal = project.start(await documented('README.md', 'docker compose up --build'));
     await terminal.prints(/Edited Message: \d+/);
     assert.deepEqual((await storedValues()).slice(0, stored.length), stored);
   });

@@ -69,7 +69,9 @@ it('a clone runs the main job after npm ci --omit=dev', async (t) => {
   await machine.run('git', 'clone', '--quiet', repository, '.');
   await assert.rejects(machine.run('node', 'bin/dlog.js', 'status'), /is not installed\. Run `npm ci` in /);
   await machine.run('npm', 'ci', '--omit=dev', '--prefer-offline', '--no-audit');
-  assert.match(await machine.run('node', 'bin/dlog.js', '--version'), /^dlog \d/);
+  // As in the README.
+  await machine.run('npm', 'install', '--global', '--ignore-scripts', `--prefix=${machine.prefix}`, '.');
+  assert.match(await machine.run(join(machine.prefix, 'bin/dlog'), '--version'), /^dlog \d/);
   const words = ['npm', 'start', '--silent', '--'];
   const stack = new StackProcess(t, ['--rate', '20'], machine.environment, { words, cwd: machine.project });
   const [{ api }] = (await stack.event('ready')).loggers;

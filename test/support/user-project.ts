@@ -108,9 +108,9 @@ export class UserProject implements AsyncDisposable {
     return command.output;
   }
 
-  /** Runs lines of a page in Bash. The folder has no node_modules, so `npx dlog` becomes the `dlog` of this checkout. */
+  /** Runs lines of a page in Bash. The folder has no node_modules, so `dlog` is the one of this checkout. */
   async shell(lines: string): Promise<string> {
-    const script = lines.replaceAll('npx dlog', `'${process.execPath}' '${resolve('bin/dlog.js')}'`);
+    const script = `dlog() { '${process.execPath}' '${resolve('bin/dlog.js')}' "$@"; }\n${lines}`;
     const command = new Command(['bash', '-ec', script], this.#directory, this.#environment);
     this.#commands.push(command);
     assert.equal(await command.ended, 0, `${lines}:\n${command.lastOutput}`);

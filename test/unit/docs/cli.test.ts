@@ -43,3 +43,8 @@ test('every long option in a dlog command of the manual exists', () => {
   });
   assert.deepEqual(unknown, []);
 });
+
+test('no command runs dlog through npx, which would download an unrelated package outside a clone', () => {
+  const pages = globSync(['README.md', 'docs/**/*.md']).filter((path) => /npx dlog /.test(read(path)));
+  assert.deepEqual(pages, []);
+});

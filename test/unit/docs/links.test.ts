@@ -86,7 +86,7 @@ test('every mentioned variable DLOG_… is read by a program', () => {
 
 test('every mentioned command of dlog exists', () => {
   const words = new Set(['help', ...defineCommands().commands.map((command) => command.name())]);
-  const found = named(/(?:^|[`(]|\bnpx |&& )dlog ([a-z][a-z-]*)/g);
+  const found = named(/(?:^|[`(]|\$ |\| |&& )dlog ([a-z][a-z-]*)/g);
   // The changelog must be able to name a removed command.
   const isHistory = (name: string) => found.get(name).every((page) => page === 'CHANGELOG.md');
   assertAll(found, (name) => words.has(name) || isHistory(name));
