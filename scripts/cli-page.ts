@@ -1,15 +1,14 @@
 // Renders docs/reference/cli.md, which has what `--help` lacks. The commands, exit codes and error codes come from the code of dlog.
-import { commandsOf, defineCommands, nameOf } from '../src/cli/command-line.ts';
+import { defineCommands } from '../src/cli/command-line.ts';
 import type { Parent } from '../src/cli/definition.ts';
 import { EXIT_CODES, HINTS } from '../src/cli/failures.ts';
 import { ERRORS } from '../src/errors.ts';
 
-/** The groups of `dlog --help`, each with its commands and their subcommands. */
+/** The groups of `dlog --help`, each with its commands. */
 function commandRows({ commands }: Parent): string {
   return [...Map.groupBy(commands, (command) => command.helpGroup())]
     .map(([task, group]) => {
-      const all = group.flatMap((command) => [command, ...commandsOf(command)]);
-      const names = all.map((command) => `\`${nameOf(command)}\``);
+      const names = group.map((command) => `\`${command.name()}\``);
       return `| ${task.replace(/:$/, '')} | ${names.join(', ')} |`;
     })
     .join('\n');
@@ -40,21 +39,15 @@ ${commandRows(defineCommands())}
 so your machine must be able to reach that URL too.
 
 **On Kubernetes** (\`--kube\`): dlog uses your kubeconfig and HTTP proxy in the same way as kubectl.
-If the loggers use TLS, pass the certificate authority with \`--ca-file\`. dlog looks for loggers in the namespace given by \`-n\`, or in the namespace of your context. If there are none in
+dlog looks for loggers in the namespace given by \`-n\`, or in the namespace of your context. If there are none in
 the context's namespace, or in the namespace given to a search with \`-n\`, dlog uses the Helm release that has \`api.kubernetesAccess\` enabled. It finds that release by its ClusterRole, which every user can see and no
 tenant can create. \`dlog logs\` tries that release first. To use any other release, pass \`--release NAMESPACE/NAME\`.
 
-If the cluster has several releases, set \`DLOG_RELEASE\` once instead, for example with \`export DLOG_RELEASE=logs/distributed-logger\`. The variable is the default of \`--release\`, and does not turn on \`--kube\`.
+If the cluster has several releases, set \`DLOG_RELEASE\` once instead. The variable does not turn on \`--kube\`.
 dlog ignores it when an option selects other loggers: \`--release\`, a \`--selector\` for logger pods or, in a command that does not search, \`-n\` with another namespace.
 
 A kubeconfig credential plugin may prompt you, but must finish within \`--timeout\`. dlog ignores the fields \`tokenFile\` and \`as-groups\` of a kubeconfig user.
-The Role \`distributed-logger-connect\` grants the permissions that you need in the loggers' namespace:
-
-\`\`\`yaml
-rules:
-  - { apiGroups: [""], resources: [pods], verbs: [get, list] }
-  - { apiGroups: [""], resources: [pods/portforward], verbs: [get, create] }
-\`\`\`
+In the loggers' namespace, you need \`get\` and \`list\` on \`pods\`, and \`get\` and \`create\` on \`pods/portforward\`. The Role \`distributed-logger-connect\` grants these.
 
 ### Tokens
 
@@ -65,10 +58,9 @@ Anyone who can create pods can give them a logger's labels. \`--kube\` therefore
 Name it with \`--release NAMESPACE/NAME\` or, in a command that does not search, with \`-n\`. The same applies to \`kafka forward\`, whose clients send their own tokens.
 
 If the loggers use [Kubernetes for access control](api.md#access), \`--kube\` sends the token from your kubeconfig, but only to a release that has its ClusterRole. If dlog cannot use your token,
-it requests one for the release's administrator ServiceAccount. This happens, for example, with a client certificate, impersonation, or a token that only a proxy such as Rancher accepts.
+it requests one for the ServiceAccount \`distributed-logger-admin\`, if you may do so. This happens, for example, with a client certificate, impersonation, or a token that only a proxy such as Rancher accepts.
 
-If the loggers use only tokens and you give none, \`--kube\` reads the administrator's token from [the generated Secret](../how-to/secure.md#generated-secrets) \`distributed-logger-generated-admin-token\`.
-That needs permission to get the Secret.
+If the loggers use only tokens and you give none, \`--kube\` reads the token in [the Secret](../how-to/secure.md#generated-secrets) \`distributed-logger-generated-admin-token\`, if you may get it.
 
 ### In a pod
 
@@ -92,9 +84,7 @@ The command also accepts \`rs/NAME\`, but not a Service. On Windows, write \`kub
 | subject | behaviour |
 | --- | --- |
 | order | New lines are printed as they arrive, so lines from different nodes may be a few seconds out of order. If a node's clock is set back, later lines can appear before earlier lines. \`dlog search --oldest-first\` shows the stored order. |
-| \`--previous\` | It needs the chart's collector, and covers up to 25 containers. |
-| \`-l\` | It matches the labels that a pod had when it wrote the line, and does not see labels with an empty value. |
-| \`--tail N\` | N can be up to 100,000. Kubernetes Events since the first of the N lines are shown too, limited to the newest N, or to 20 if N is less than 20. |
+| \`--tail N\` | Kubernetes Events since the first of the N lines are shown too, limited to the newest N, or to 20 if N is less than 20. |
 | repeated Events | Repeats of an Event are shown as one row that ends with a count such as \`(12 times)\`, until the container prints a line. With \`-f\`, a repeat is shown every five minutes. \`--json\` prints every Event, except with \`--tail\`, where a row has the field \`repeats\`. |
 | a query for Events | If the query uses \`stream:event\`, \`exit_code\`, \`restart_count\` or \`_cause\`, Events are counted and printed like log lines. \`--plain\` also prints Events for a query on \`reason\` or \`object\`, unless a container's line matches too. |
 | no kubeconfig | dlog connects to a logger on this machine, unless a flag asks for Kubernetes. |
@@ -103,14 +93,6 @@ The command also accepts \`rs/NAME\`, but not a Service. On Windows, write \`kub
 | flags that are accepted but have no effect | \`-t\`, \`--timestamps\`, \`--prefix\`, \`--all-containers\`, \`--all-pods\`, \`--init-containers\`, \`--ephemeral-containers\`, \`--ignore-errors\`, \`--max-log-requests\` and \`--no-follow\`. Spellings such as \`-l=app=web\` and \`--prefix=true\` are accepted too. |
 | a progress bar in a log line | dlog shows only the last state of the bar. All states are kept with \`--json\`, and with \`--plain\` when the output is a pipe. |
 | a slow Kubernetes authorizer | dlog waits up to half of \`--timeout\` for [namespaces whose access check is pending](search.md#missing-topics), and then reports that the output is incomplete. |
-
-### dlog produce
-
-The command stops at the first record that is rejected. If it exits with ${EXIT_CODES.unknown.number} or ${EXIT_CODES.interrupted.number}, records that were not acknowledged may have been stored too. Any such records are stored once and in order.
-
-### dlog bench
-
-The latency of a record includes the time that it waits behind the other \`--in-flight\` records.
 
 ### dlog restore
 
@@ -133,8 +115,7 @@ go to stderr. With \`--json\`, each line of output is one JSON object:
 | \`health\` | \`{"healthy", "problems"}\`, with a sentence for each problem |
 | \`version\` | \`{"dlog", "loggers"}\`; a logger has \`id\` and \`version\` |
 | \`members\`, \`members add\`, \`members remove\` | \`{"wanted", "members"}\`, see [Members](api.md#operations) |
-| \`topics\`, \`groups\` | \`{"topics"}\` and \`{"groups"}\`, as in the [API](api.md#topics) |
-| \`topics create\` | \`{"topics"}\`, with the topics that you named |
+| \`topics\`, \`topics create\`, \`groups\` | \`{"topics"}\` and \`{"groups"}\`, as in the [API](api.md#topics) |
 | \`topics describe\`, \`topics alter\`, \`groups describe\` | the topic or the group, as in the [API](api.md#topics) |
 | \`groups reset\` | the group, and in \`undo\` the commands that restore its former offsets |
 | \`topics trim\` | \`{"topic", "partition", "first"}\` |
@@ -176,6 +157,8 @@ A reset skips nothing in a topic in which the group has no offsets, and \`tail -
 | code | meaning | what to do |
 | --- | --- | --- |
 ${exitRows}
+
+If \`dlog produce\` exits with ${EXIT_CODES.unknown.number} or ${EXIT_CODES.interrupted.number}, records that were not acknowledged may have been stored too. Any such records are stored once and in order.
 
 ## Errors
 

@@ -27,7 +27,7 @@ const benchCommand = (dlog: Parent) =>
     .command('bench')
     .summary('measure throughput and latency')
     .description(
-      'Appends records for a fixed time, and reports the acknowledged records per second and their latency. Then checks that each record is in the log at its acknowledged offset. The records stay in the log, so dlog asks for confirmation first. Fails if no record is acknowledged within --timeout.',
+      'Appends records for a fixed time, and reports the acknowledged records per second and their latency, which includes the wait behind the other --in-flight records. Then checks that each record is in the log at its acknowledged offset. The records stay in the log, so dlog asks for confirmation first. Fails if no record is acknowledged within --timeout.',
     )
     .option('--size <bytes>', 'size of each record', wholeNumber(LOAD_RECORD_BYTES_MIN, BODY_MAX_BYTES), 100)
     .option('--seconds <n>', 'how long to run', wholeNumber(1, 3600), 10)

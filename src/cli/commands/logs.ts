@@ -48,7 +48,10 @@ const logsCommand = (dlog: Parent) =>
       '-n, --namespace <name>',
       'namespace of the pods; repeatable (default: the namespace of the context)',
     )
-    .option('-l, --selector <labels>', "label selector for pods, such as 'app=web,env in (a,b)'")
+    .option(
+      '-l, --selector <labels>',
+      "label selector for pods, such as 'app=web,env in (a,b)'; it sees the labels that a pod had when it wrote the line, except those with an empty value",
+    )
     .option('-A, --all-namespaces', 'include all namespaces that you can read')
     .option('-c, --container <name>', 'only this container; repeatable (default: all)', listOf(name))
     .option(
@@ -74,10 +77,13 @@ const logsCommand = (dlog: Parent) =>
     .addOption(
       new Option('-f, --follow', 'keep printing new lines as they arrive').conflicts(['until', 'previous']),
     )
-    .option('-p, --previous', 'print the logs of the last terminated instance of each container')
+    .option(
+      '-p, --previous',
+      "print the logs of the last terminated instance of each container, for up to 25 containers; requires the chart's collector",
+    )
     .option(
       '--tail <n>',
-      'print only the last n lines across all pods, or -1 for all lines; Events do not count towards n',
+      'print only the last n lines across all pods, up to 100,000, or -1 for all lines; Events do not count towards n',
       tailCount,
     )
     .option('--plain', 'print only the lines as they were written, without Events')

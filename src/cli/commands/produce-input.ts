@@ -32,7 +32,7 @@ export const produceCommand = (dlog: Parent) =>
     .command('produce')
     .summary('append records from arguments, a file or stdin')
     .description(
-      `Appends each argument as a record. Without arguments, or with -, appends each line of stdin. Every record is stored exactly once and in order, even if the leader changes. Fails if no record is acknowledged within --timeout.
+      `Appends each argument as a record. Without arguments, or with -, appends each line of stdin. Every record is stored exactly once and in order, even if the leader changes. Stops at the first record that is rejected, and fails if no record is acknowledged within --timeout.
 
 Lines end with LF or CR LF, which is not part of the record. A byte order mark is removed, and UTF-16 input that begins with one is converted to UTF-8. If --file is a single JSON array that contains objects or spans several lines, each element becomes a record. A compressed file or an archive is rejected. --whole and --delimiter turn off this handling of arrays, compressed files and archives. All other bytes are sent unchanged, even if they are not valid UTF-8. A record of more than 64 MiB is rejected as record-too-large.
 

@@ -64,22 +64,13 @@ test('the references describe', async (t) => {
   });
 
   await t.test('every command that dlog offers', async () => {
-    const offered = async (...parent) => {
-      const parts = (await runCli([...parent, '--help'])).output.split('\n\n');
-      const lists = parts.filter((part) =>
-        /^(?!Options|Global options|Arguments|Example)[A-Z].*:\n/.test(part),
-      );
-      const names = found(lists.join('\n'), /^ {2}([a-z-]+)/gm);
-      return names.filter((name) => name !== 'help').map((name) => [...parent, name].join(' '));
-    };
+    const parts = (await runCli(['--help'])).output.split('\n\n');
+    const lists = parts.filter((part) => /^(?!Global options|Example)[A-Z].*:\n/.test(part));
+    const offered = found(lists.join('\n'), /^ {2}([a-z-]+)/gm).filter((name) => name !== 'help');
     const table = page('cli')
       .split('\n\n')
       .find((part) => part.startsWith('| task | commands |'));
-    const listed = found(table, /`([a-z -]+)`/g);
-    const parents = new Set(listed.filter((name) => name.includes(' ')).map((name) => name.split(' ')[0]));
-    const commands = await offered();
-    for (const parent of parents) commands.push(...(await offered(parent)));
-    assert.deepEqual(listed.sort(), commands.sort());
+    assert.deepEqual(found(table, /`([a-z-]+)`/g), offered);
   });
 
   await t.test('the JSON that commands print', async () => {

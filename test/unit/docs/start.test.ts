@@ -10,7 +10,9 @@ const page = read('docs/reference/start.md');
 test('the help of npm start describes every flag, including those that its page names', () => {
   const command = defineFlags();
   for (const { flags, description } of command.options) assert.notEqual(description, '', flags);
-  const named = page.match(/(?<=`(npm start -- |dlog start )?)--[a-z-]+/g);
+  // The flags in that section are npm's.
+  const text = page.replace(/^## Install\n.*?(?=^## )/ms, '');
+  const named = text.match(/(?<=`(npm start -- |dlog start )?)--[a-z-]+/g);
   assert.ok(named.length >= 5);
   for (const flag of named) assert.match(command.helpInformation(), new RegExp(`^ {2}(-., )?${flag} `, 'm'));
 });
