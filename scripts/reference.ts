@@ -27,14 +27,17 @@ const cell = (text: string): string => text.replaceAll('|', '\\|').replaceAll('\
 const shortened = (takes: string): string =>
   takes
     .replace(/^a whole number from /, '')
+    .replaceAll(' | ', ', ')
     .replace(/,? or nothing$/, '')
     .replace(/, or such a \w+ with a unit.*/, '')
     .replace(/^lower-case letters, digits and dashes, 63 at most.*/, 'a DNS label')
-    .replace(new RegExp(`^0 to ${Number.MAX_SAFE_INTEGER} `), '');
+    .replace(new RegExp(`^0 to ${Number.MAX_SAFE_INTEGER} `), '')
+    // The name of the variable ends with the unit.
+    .replace(/(?<=\d) (bytes|milliseconds)$/, '');
 
 /** Kinds of value that the description of a setting already names. */
 const SELF_EVIDENT =
-  /^(a file|a directory|a token|an address|a label selector|a pod name|a namespace|a name|text)$/;
+  /^(a file|a directory|a token|an address|a label selector|a pod name|a namespace|a name|text|true or false|names of clusters separated by commas)$/;
 
 function settingRow({ variable, fallback, takes, about }: Setting<unknown>, ownHostName: string): string {
   const shown = fallback === null ? 'required' : fallback === '' ? '' : `\`${fallback}\``;
@@ -61,7 +64,7 @@ export function renderConfiguration(): string {
 
 You configure the logger and the producer with environment variables. If a value is invalid, the data directory is unusable or a port is
 in use, the program exits with code 78 and a message that names the variables. It warns about any unknown variable \`DLOG_…\`.
-Files with tokens, certificates and keys are reloaded when they change.
+Files with tokens, certificates and keys are reloaded when they change. A switch takes \`true\` or \`false\`.
 
 A size in bytes may have a unit: \`k\`, \`M\`, \`G\` or \`T\` for powers of 1000, \`Ki\`, \`Mi\`, \`Gi\` or \`Ti\` for powers of 1024, each
 with or without \`B\`. A time in milliseconds may have the units \`ms\`, \`s\`, \`m\`, \`h\` and \`d\`. Examples: \`6Gi\`, \`1.5GB\`, \`7d\`,

@@ -18,7 +18,8 @@ test('the page lists every API with its versions, and no others', () => {
   const served = Object.entries(APIS).map(([name, { versions }]) => [name, [...new Set(versions)].join('–')]);
   assert.deepEqual(
     rowsUnder('APIs')
-      .map((cells) => cells.slice(0, 2))
+      .flatMap(([, apis]) => apis.replace(/ \|$/, '').split(', '))
+      .map((api) => api.split(' '))
       .sort(),
     served.sort(),
   );
