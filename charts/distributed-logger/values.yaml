@@ -325,7 +325,7 @@ collector:
   endpoint: ""
   # URL of an HTTP proxy through which to reach collector.endpoint, such as http://proxy.example.com:3128. Empty: connect directly.
   proxy: ""
-  # Join a stack trace from Java, Python, Go, Node.js or .NET with the preceding log line. The collector then holds the newest line of each pod in memory for a second, unless the line is JSON.
+  # Join a stack trace from Java, Python, Go, Rust, Node.js, PHP or .NET with the preceding log line. The collector then holds the newest line of each pod in memory for a second, unless the line is JSON.
   multiline: true
   # Pods whose lines are never joined, as NAMESPACE/POD. An asterisk matches any characters, as in shop/web-*.
   multilineExcludePods: []

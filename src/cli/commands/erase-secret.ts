@@ -44,7 +44,7 @@ export async function readSecret(
   const inQuery = testFor(lines.map((line) => ({ ...line, text: line.text.toLowerCase() })));
   if ([query, query.replace(/\\(.)/gs, '$1')].some((text) => inQuery(text.toLowerCase())))
     throw new CliError('usage', 'the query contains the text of --containing-file, so it was not sent', {
-      hint: 'queries are logged: select the lines by their workload or by other words',
+      hint: 'a proxy may log the query: select the lines by their workload or by other words',
     });
   const values = isVerbatim ? [] : lines.flatMap(valuesOf);
   const tests = lines.map(testOf);

@@ -21,7 +21,7 @@ install_chart() {
   LAB=$here/lab IMAGE=$image IMAGES_LOADED='' node test/support/kube-images.ts
   step 4 'installing the chart'
   kubectl config set-context --current --namespace logs
-  helm upgrade --install distributed-logger charts/distributed-logger --values charts/distributed-logger/values-pods.yaml --create-namespace --wait
+  helm upgrade --install distributed-logger charts/distributed-logger --set collector.enabled=true --create-namespace --wait
 
   cat <<TEXT
 

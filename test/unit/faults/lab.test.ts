@@ -175,10 +175,7 @@ describe('the lab', { skip: process.platform !== 'linux' && 'it runs only on Lin
   });
 
   test("`install` has the README's commands", () => {
-    const script = readFileSync('test/lab/parts/install.sh', 'utf8')
-      .replace('upgrade --install', 'install')
-      // test/chart/closed.test.ts checks that both give the same objects.
-      .replace('--values charts/distributed-logger/values-pods.yaml', '--set collector.enabled=true');
+    const script = readFileSync('test/lab/parts/install.sh', 'utf8').replace('upgrade --install', 'install');
     const commands = readFileSync('README.md', 'utf8').match(/^(kubectl config|helm install) .*/gm);
     assert.equal(commands.length, 2);
     for (const command of commands) assert.ok(script.includes(`  ${command}\n`), command);
