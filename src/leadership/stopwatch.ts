@@ -9,7 +9,7 @@
 //   leading      a majority has promised, and the epoch starts ───── promiseMs, totalMs, withoutLeaderMs
 //   writable     a majority follows, so appends can be committed ─── withoutWritesMs
 //
-// In a transfer the earlier leader accepts appends until it has stored its successor's claim. This logger does the same meanwhile.
+// In a transfer the earlier leader accepts appends until the register names its successor, so `stopped` comes later.
 import type { LeadershipReason } from '../contract/index.ts';
 import type { Effect, Event, ReplicaRole, State } from '../replica/index.ts';
 
@@ -54,9 +54,7 @@ interface Candidacy {
   answeredMs: number | null;
 }
 
-type Watched = Readonly<
-  Pick<State, 'config' | 'byUid' | 'leader' | 'lostSinceMs' | 'candidate' | 'leading' | 'storing'>
->;
+type Watched = Readonly<Pick<State, 'config' | 'byUid' | 'leader' | 'lostSinceMs' | 'candidate' | 'leading'>>;
 
 export class ElectionStopwatch {
   readonly #state: Watched;
@@ -95,8 +93,8 @@ export class ElectionStopwatch {
 
   /** After the effects of every event; costs two comparisons in normal operation. */
   look(): void {
-    const { candidate, leading, storing } = this.#state;
-    if (this.#outage?.reason === 'transfer' && ((candidate?.phase === 'taken' && !storing) || leading))
+    const { candidate, leading } = this.#state;
+    if (this.#outage?.reason === 'transfer' && (candidate?.phase === 'taken' || leading))
       this.#outage.stoppedMs ??= this.#now();
     if (this.#unwritable === null || !canCommit(this.#state)) return;
     const { begun, stoppedMs } = this.#unwritable;

@@ -119,7 +119,10 @@ test('a follower forwards to a leader of the last release, and redirects its cli
   const { accessOf } = await release.import('client/settings.ts');
   const http = new Http(5000, accessOf({ token }));
   t.after(() => http.close());
-  const request = { method: 'POST', path: '/api/v1/log', body: Buffer.from('a'), toLogger: true };
+  // That client appends only binary batches.
+  const { BATCH_TYPE } = await release.import('contract/index.ts');
+  const batch = { headers: { 'content-type': BATCH_TYPE }, body: Buffer.from('a') };
+  const request = { method: 'POST', path: '/api/v1/log', ...batch, toLogger: true };
   const limits = { timeoutMs: 30_000, signal: t.signal };
   assert.equal(await http.request(follower.api, request, limits, async ({ status }) => status), 307);
 });
