@@ -32,7 +32,7 @@ export async function deliver(delivery: Delivery, context: ApiContext): Promise<
   // The follower that has passed a request on does the waiting.
   const mayRepeat = delivery.request.headers[FORWARDED] === undefined;
   let unknown: LoggerError | null = null;
-  for (let pauseMs = PAUSE_FIRST_MS; ; pauseMs = Math.min(2 * pauseMs, PAUSE_MAX_MS)) {
+  for (let pauseMs = PAUSE_FIRST_MS; ;) {
     const leaderId = delivery.request.isAppend ? undefined : leaderOf(service)?.id;
     const triedEpoch = leaderEpochOf(service);
     try {
@@ -49,7 +49,7 @@ export async function deliver(delivery: Delivery, context: ApiContext): Promise<
       if (leaderId !== undefined && leaderOf(service)?.id !== leaderId)
         deadlineMs = performance.now() + bounds.leaderWaitMs;
       if (!mayRepeat || performance.now() > deadlineMs) throw unknown ?? error;
-      await pause(pauseMs, triedEpoch, service);
+      if (await pause(pauseMs, triedEpoch, service)) pauseMs = Math.min(2 * pauseMs, PAUSE_MAX_MS);
       if (delivery.left.aborted) throw unknown ?? error;
     }
   }
@@ -58,13 +58,15 @@ export async function deliver(delivery: Delivery, context: ApiContext): Promise<
 const leaderEpochOf = (service: LoggerService): number =>
   isLeaderKnown(service) ? service.cluster.epoch : -1;
 
-/** Ends early if another leadership than `triedEpoch` begins. */
-async function pause(ms: number, triedEpoch: number, service: LoggerService): Promise<void> {
+/** Ends early, with false, if another leadership than `triedEpoch` begins. */
+async function pause(ms: number, triedEpoch: number, service: LoggerService): Promise<boolean> {
   const over = new AbortController();
   const elapsed = delay(ms).then(() => over.abort());
   await service.cluster.leaderAbove(triedEpoch, over.signal);
+  if (leaderEpochOf(service) > triedEpoch) return false;
   // That wait also ends at once if too many requests wait.
-  if (leaderEpochOf(service) <= triedEpoch) await elapsed;
+  await elapsed;
+  return true;
 }
 
 async function attempt(delivery: Delivery, context: ApiContext): Promise<LeaderAnswer> {

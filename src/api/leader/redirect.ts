@@ -24,11 +24,11 @@ export function refuseUnlessLeading(service: LoggerService): void {
 }
 
 /**
- * Holds an append during an election. A client that `isRedirected` is sent to the winner as soon as that is known, so it connects while
- * the epoch starts. The winner holds the append in the same way.
+ * Holds an append during an election. A client that `retries` is sent to the winner as soon as that is known, so it connects while the
+ * epoch starts. Others wait for the established leader, because their append would fail if the winner did.
  */
-export async function awaitElection(service: LoggerService, isRedirected: boolean): Promise<void> {
-  const winner = await service.cluster.leaderKnown(isRedirected);
+export async function awaitElection(service: LoggerService, retries: boolean): Promise<void> {
+  const winner = await service.cluster.leaderKnown(retries);
   if (winner) throw new LeaderElsewhere(winner);
 }
 

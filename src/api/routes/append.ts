@@ -60,7 +60,7 @@ async function append(
 ): Promise<AppendResult> {
   const { service, limits } = context;
   // The condition saves an `await` in the usual case.
-  if (!isLeaderKnown(service)) await awaitElection(service, !wantsForwarding(request));
+  if (!isLeaderKnown(service)) await awaitElection(service, isFromLibrary(request));
   // Sends clients to the leader before they send a body. The check that keeps the log safe is in the driver (`Proposals.propose`), since
   // leadership may end at any time after this one.
   refuseUnlessLeading(service);
@@ -82,6 +82,10 @@ async function append(
       ),
   );
 }
+
+/** The client library sends binary batches, follows redirects, and retries safely. */
+const isFromLibrary = (request: FastifyRequest): boolean =>
+  request.headers['content-type'] === BATCH_TYPE && !wantsForwarding(request);
 
 /** A body that does not consist of elements is usually the log of an application. */
 function namingLines(error: unknown, url: string): unknown {

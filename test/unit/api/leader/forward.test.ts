@@ -182,19 +182,22 @@ test('a refusal by a former leader is retried at the next one', async (t) => {
   }
 });
 
-test('during an election, a redirect names the winner at once, but forwarding waits until it leads', async (t) => {
+test('during an election, the client library is sent to the winner at once, and others wait until it leads', async (t) => {
   const { leader, follower } = await pair(t);
   const winner = { id: 'leader', api: leader.url };
   const waits = t.mock.method(follower.service.cluster, 'leaderKnown');
   follower.logger.follow(null);
   const forwarded = post(follower, 'a', headers);
-  const redirected = post(follower, 'b', { ...headers, [FOLLOWS_REDIRECTS]: 'true' });
-  await until('both wait', () => waits.mock.callCount() === 2);
-  follower.logger.expect(winner);
-  assert.equal((await redirected).headers.location, `${leader.url}/api/v1/log`);
+  const following = { ...headers, [FOLLOWS_REDIRECTS]: 'true' };
+  const redirected = post(follower, 'b', { ...following, 'content-type': BATCH_TYPE });
+  const plain = post(follower, 'c', following);
+  await until('all wait', () => waits.mock.callCount() === 3);
+  follower.logger.expect({ id: 'doomed', api: 'http://doomed.test' });
+  assert.equal((await redirected).headers.location, 'http://doomed.test/api/v1/log');
   assert.equal(follower.service.cluster.status().leader, null);
   assert.deepEqual(await leader.logger.values(), []);
   follower.logger.follow(winner);
+  assert.equal((await plain).headers.location, `${leader.url}/api/v1/log`);
   assert.equal((await forwarded).status, 200);
   assert.deepEqual(await leader.logger.values(), ['a']);
 });
