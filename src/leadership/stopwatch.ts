@@ -9,7 +9,7 @@
 //   leading      a majority has promised, and the epoch starts ───── promiseMs, totalMs, withoutLeaderMs
 //   writable     a majority follows, so appends can be committed ─── withoutWritesMs
 //
-// In a transfer the earlier leader accepts appends until the register names its successor, so `stopped` comes later.
+// In a transfer the earlier leader accepts appends until the register names its successor, or longer if its `drained` says so.
 import type { LeadershipReason } from '../contract/index.ts';
 import type { Effect, Event, ReplicaRole, State } from '../replica/index.ts';
 
@@ -81,6 +81,10 @@ export class ElectionStopwatch {
   event(event: Event): void {
     const candidacy = this.#candidacy;
     if (!this.#state.candidate || !candidacy) return;
+    const heldMs =
+      event.type === 'message' && event.message.type === 'drained' ? event.message.heldMs : undefined;
+    if (heldMs !== undefined && this.#outage?.reason === 'transfer')
+      this.#outage.stoppedMs = this.#now() - heldMs;
     if (isAnswer(event) || (candidacy.answeredMs === null && tellsOfRegister(event)))
       candidacy.answeredMs = this.#now();
   }

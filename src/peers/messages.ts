@@ -102,6 +102,7 @@ const SHAPES: Shapes = {
   drained: {
     claim,
     seen: optional(object({ successor: claim, revision: whole, index: positive })),
+    heldMs: optional(whole),
   },
   confirm: { claim, round: whole },
   confirmed: { claim, round: whole },

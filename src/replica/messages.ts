@@ -240,6 +240,8 @@ export interface Drained {
   readonly claim: Claim;
   /** What the leader has read in the register about the successor, if anything. */
   readonly seen?: SuccessorSeen;
+  /** For how long the leader has accepted no records. Only for the history of leaderships. */
+  readonly heldMs?: number;
 }
 
 /** What a leader read in the register about its successor, whose own answer from Consul may be late. */

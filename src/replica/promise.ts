@@ -1,7 +1,7 @@
 // Rule 2: promises. A replica promises one incarnation per epoch. In memory a promise takes effect at once and ends everything
 // of lower epochs: leadership, candidacy, streams and acknowledgements. The answer waits until the promise and every appended
 // byte are on disk, and no change of the log is in progress. To shorten that wait, a claim that has won the register is stored in advance.
-import { learnLeader } from './failure-detector.ts';
+import { leaderIsLost, learnLeader } from './failure-detector.ts';
 import { durablePosition, isSettled, position, wantSync } from './journal.ts';
 import type { PromiseRequest } from './messages.ts';
 import { compareVersions, sameClaim, sameMembers } from './position.ts';
@@ -62,9 +62,11 @@ export function answerPromise(s: State): void {
 
 /**
  * The promise, or a higher claim that has won the register and will ask for one. That claim takes effect only with its request or a
- * restart. It must have won: otherwise a restart would end a leadership that nobody can replace while Consul is down.
+ * restart. Its owner must have won and be alive: otherwise a restart would end a leadership that nobody can replace while Consul is down.
  */
-function claimToStore({ promised, candidate, leading, leader }: State): Claim | null {
+function claimToStore(s: State): Claim | null {
+  const { promised, candidate, leading } = s;
+  const leader = leaderIsLost(s) ? null : s.leader;
   const own = candidate?.phase === 'taken' ? candidate.claim : null;
   const winner = own ?? leading?.transfer?.successor?.claim ?? leader?.claim;
   return promised && winner && winner.epoch > promised.epoch ? winner : promised;

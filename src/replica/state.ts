@@ -138,6 +138,8 @@ export interface Transfer {
    * claim. `draining`: we accept no more records.
    */
   phase: 'nearing' | 'named' | 'storing' | 'draining';
+  /** When the phase `draining` began; 0 before. */
+  drainingSinceMs: number;
   /** The target's claim and address once it has the register; null before. */
   successor: { readonly claim: Claim; readonly entry: LeaderEntry } | null;
 }

@@ -42,6 +42,7 @@ export function startTransfer(
     deadlineMs: s.nowMs + s.config.timings.transferMs,
     reachEnd: s.log.end,
     phase: 'nearing',
+    drainingSinceMs: 0,
     successor: null,
   };
   emit(s, { type: 'transfer-started', to: target.id, epoch: leading.claim.epoch + 1 });
@@ -94,14 +95,14 @@ export function advanceTransfer(s: State): void {
 
 /** Ends the leadership. Clients are sent to the successor at once, before it has collected its promises. */
 function drained(s: State, { claim, transfer: under }: Leadership, link: number): void {
-  sayDrained(s, link, claim);
+  sayDrained(s, link, claim, under ? { heldMs: Math.round(s.nowMs - under.drainingSinceMs) } : {});
   if (under?.successor) learnSuccessor(s, under.successor.claim, under.successor.entry, under.uid);
   stepDown(s, 'transferred');
 }
 
-function sayDrained(s: State, link: number, claim: Claim): void {
+function sayDrained(s: State, link: number, claim: Claim, held: Pick<Drained, 'heldMs'> = {}): void {
   const seen = successorSeen(s, claim);
-  emit(s, { type: 'send', link, message: { type: 'drained', claim, ...(seen && { seen }) } });
+  emit(s, { type: 'send', link, message: { type: 'drained', claim, ...(seen && { seen }), ...held } });
 }
 
 /** The successor of `claim` in the last known register value, if there is one. */
@@ -162,6 +163,7 @@ function acceptSuccessor(s: State, under: Transfer, claim: Claim, entry: LeaderE
 function drainOnceStored(s: State, under: Transfer, successor: Claim): void {
   if (!hasClaim(s.durable, successor) && s.nowMs < under.deadlineMs) return;
   under.phase = 'draining';
+  under.drainingSinceMs = s.nowMs;
   under.deadlineMs = s.nowMs + 2 * s.config.timings.drainMs;
   emit(s, { type: 'hold', held: true });
 }

@@ -634,6 +634,7 @@ const storedInAdvance: Schedule = async (cluster) => {
   const leader = await begin(cluster, 5);
   const [target, voter] = others(cluster, leader) as [Machine, Machine];
   const { epoch } = leader.driver!.role;
+  await cluster.runFor(500);
   leader.storage.slow.stateMs = 200;
   leader.driver?.transfer(target.id).catch(() => undefined);
   await until(cluster, 'the stored claim', () => (voter.driver?.state.durable.promisedEpoch ?? 0) > epoch);

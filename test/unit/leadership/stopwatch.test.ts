@@ -88,6 +88,21 @@ test('in a transfer the earlier leader accepts appends until the register names 
   assert.deepEqual([told[0]?.reason, told[0]?.withoutLeaderMs], ['transfer', 4]);
 });
 
+test('in a transfer the earlier leader may say for how long it has accepted no appends', () => {
+  const { state, watch, told, lead } = watched();
+  watch.effect(becomes(following));
+  state.nowMs = 2000;
+  state.candidate = { attempt: 1, startedMs: 2000, transfer: { epoch: 1, incarnation: 'x' }, phase: 'taken' };
+  watch.effect({ type: 'take-register' });
+  watch.effect(becomes(leaderless));
+  watch.look();
+  state.nowMs = 2030;
+  watch.event({ type: 'message', link: 1, message: { type: 'drained', heldMs: 5 } });
+  watch.look();
+  lead(2034);
+  assert.equal(told[0]?.withoutLeaderMs, 9);
+});
+
 test('after a start there is nothing to measure', () => {
   const { told, lead, match } = watched();
   lead(1500);

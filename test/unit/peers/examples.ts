@@ -74,6 +74,7 @@ const BY_TYPE: { readonly [T in Message['type']]: Extract<Message, { type: T }> 
   },
   drained: {
     type: 'drained',
+    heldMs: 3,
     claim,
     seen: { successor: { epoch: 8, incarnation: 'next' }, revision: 3, index: 4711 },
   },

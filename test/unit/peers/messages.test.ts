@@ -19,6 +19,7 @@ const TAKEN: Readonly<Record<string, readonly unknown[]>> = {
   'pre-vote.transfer': [null],
   'follow.from': [null],
   'drained.seen': [undefined],
+  'drained.heldMs': [undefined],
   'pre-vote-answer.membersVersion': [undefined],
   'promise.electorate': [undefined],
   'promised.newerMembers': [undefined],

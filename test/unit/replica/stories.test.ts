@@ -349,8 +349,26 @@ test('a claim that has not won the register is not stored, so a restart does not
   assert.deepEqual(story.state('a').role, { kind: 'leading', epoch: 2 });
 });
 
+test('the claim of a winner that is lost leaves the disk again', () => {
+  const story = Story.begin(['a', 'b', 'c'], 'a', 'x1');
+  story.deaf.add('a');
+  story.deaf.add('b');
+  story.nextWrite = 'answered late';
+  story.event('a', { type: 'transfer', to: 'b' });
+  assert.equal(story.disks.get('c')!.state.promisedEpoch, 3);
+  story.writesLost = true;
+  story.crash('b');
+  story.pass(20);
+  assert.equal(story.disks.get('c')!.state.promisedEpoch, 2);
+  story.crash('c');
+  story.start('c');
+  story.pass(10_000);
+  assert.deepEqual(story.state('a').role, { kind: 'leading', epoch: 2 });
+});
+
 test('the first connected member runs at once, and the others name it while its epoch starts', () => {
   const story = Story.begin(['a', 'b', 'c'], 'a', 'x1');
+  story.pass(1000);
   story.hold('b', 'log-changed');
   story.disconnect('a', 'c');
   story.crash('a');
