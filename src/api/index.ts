@@ -10,6 +10,7 @@
 export { chunkOf, LINES } from '../batch/json-rows.ts';
 export type { ApiLimits } from './bounds.ts';
 export type { ApiMetrics, AppendCode, Sample } from './context.ts';
+export { loadOtlp } from './ingest/routes.ts';
 export type { Access } from './request/access.ts';
 export { knownHosts } from './request/head.ts';
 export { type Api, createApi } from './server.ts';

@@ -3,7 +3,7 @@
 
 import { totalmem } from 'node:os';
 import pino from 'pino';
-import { type Access, type ApiMetrics, createApi, knownHosts } from '../api/index.ts';
+import { type Access, type ApiMetrics, createApi, knownHosts, loadOtlp } from '../api/index.ts';
 import type { KeepSettings } from '../cleaner/index.ts';
 import { ConfigError, loggerSettings, readConfig, unknownVariables } from '../config.ts';
 import type { BucketStatus } from '../contract/index.ts';
@@ -404,6 +404,8 @@ async function serve(
     if (remote) remoteHeardMs.set(remote, Date.now());
     if (remote && remoteNode) remoteNodes.hear(remote, remoteNode);
   };
+  // A new leader would otherwise stop for this when the collectors reach it.
+  if (config.collectedNodes !== '') await loadOtlp();
   const onKubeletProbe = (): void => cluster.routing.probed();
   const unheard = () => collectors.unheard();
   const unwatched = () => collectors.unwatched();

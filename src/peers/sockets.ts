@@ -5,7 +5,7 @@
 import { type LookupAddress, type LookupAllOptions, lookup as systemLookup } from 'node:dns';
 import { once } from 'node:events';
 import { connect, createServer, isIP, type LookupFunction, type Server, type Socket } from 'node:net';
-import type { TLSSocket, Server as TlsServer } from 'node:tls';
+import type { SecureContext, TLSSocket, Server as TlsServer } from 'node:tls';
 import { messageOf } from '../errors.ts';
 import { type HostPort, NEAR_ATTEMPTS } from '../lib/addresses.ts';
 import { Deadline } from '../lib/deadline.ts';
@@ -16,6 +16,13 @@ const TLS_OPTIONS = { minVersion: 'TLSv1.3', requestCert: true, rejectUnauthoriz
 
 /** Loaded only if TLS is on, since it takes a few megabytes in each thread. */
 const nodeTls = (): typeof import('node:tls') => process.getBuiltinModule('node:tls');
+
+/** Parsing the certificates takes milliseconds, and a dead leader is dialled again and again during its failover. */
+const contexts = new WeakMap<TlsMaterial, SecureContext>();
+const contextOf = (material: TlsMaterial): SecureContext =>
+  contexts.getOrInsertComputed(material, () =>
+    nodeTls().createSecureContext({ ...TLS_OPTIONS, ...material }),
+  );
 
 type Answer = (error: NodeJS.ErrnoException | null, addresses: LookupAddress[]) => void;
 const underWay = new Map<string, Answer[]>();
@@ -56,7 +63,14 @@ export function dial(
     const socket: Socket =
       tls === null
         ? connect({ host, port, lookup, ...NEAR_ATTEMPTS })
-        : nodeTls().connect({ host, port, lookup, ...NEAR_ATTEMPTS, ...TLS_OPTIONS, ...tls });
+        : nodeTls().connect({
+            host,
+            port,
+            lookup,
+            ...NEAR_ATTEMPTS,
+            ...TLS_OPTIONS,
+            secureContext: contextOf(tls),
+          });
     const limit = (timeoutMs: number, what: string): void => {
       deadline?.clear();
       deadline = new Deadline(timeoutMs, () =>

@@ -26,8 +26,8 @@ const PROTOBUF = 'application/x-protobuf';
 type Otlp = typeof import('./otlp/index.ts');
 let loadedOtlp: Otlp | undefined;
 
-/** Loads the protobuf library with the first request that needs it. Each `import` resolves its path again. */
-async function loadOtlp(): Promise<Otlp> {
+/** Loads the protobuf library, at the latest with the first request that needs it. Each `import` resolves its path again. */
+export async function loadOtlp(): Promise<Otlp> {
   loadedOtlp ??= await import('./otlp/index.ts');
   return loadedOtlp;
 }

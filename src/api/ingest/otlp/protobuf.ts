@@ -22,7 +22,7 @@ const root = protobuf.Root.fromJSON({
     ]),
   ),
 });
-const types = new Map(Object.keys(MESSAGES).map((name) => [name, root.lookupType(name)]));
+const types = new Map(Object.keys(MESSAGES).map((name) => [name, root.lookupType(name).setup()]));
 const typeOf = (name: MessageName): protobuf.Type => types.get(name) as protobuf.Type;
 
 const [FIXED_64, LENGTH_DELIMITED, GROUP] = [1, 2, 3];
