@@ -107,6 +107,11 @@ export class ClusterAccess implements Cluster {
     return role.kind === 'leader' ? { leading: true } : { leading: false, leader: role.leader };
   }
 
+  get staysLeader(): boolean {
+    const { role, isTransferring } = this.#parts.replicated;
+    return role.kind === 'leader' && !isTransferring;
+  }
+
   get isFarBehind(): boolean {
     return this.#parts.replicated.catchUp === 'far-behind';
   }

@@ -28,6 +28,8 @@ export interface ReplicatedLog {
    */
   readonly commitHasBeenCurrent: boolean;
   readonly catchUp: CatchUp;
+  /** True while this logger leads and a transfer is in progress. */
+  readonly isTransferring: boolean;
   readonly members: readonly MemberStatus[];
   /** Why no leader can be elected, as far as this logger knows; null if there is one, or if no obstacle is known. */
   readonly obstacle: string | null;

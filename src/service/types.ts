@@ -369,6 +369,8 @@ export interface Cluster {
   leadership():
     | { readonly leading: true }
     | { readonly leading: false; readonly leader: LeaderAddress | null };
+  /** True while this logger leads, and no transfer is in progress. */
+  readonly staysLeader: boolean;
   /**
    * Resolves with null once an established leader is known, which may be this logger, or after about a second. With `orWinner`, it may
    * resolve earlier, with another logger that has won the election.

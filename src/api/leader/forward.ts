@@ -1,6 +1,6 @@
 // Forwards a request to the leader instead of redirecting it. Most HTTP clients drop their token when they follow a redirect to another host,
 // and the leader would respond with a final 401. The leader checks the token again, and audits the request.
-import type { ServerResponse } from 'node:http';
+import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import { BATCH_TYPE, FOLLOWS_REDIRECTS } from '../../contract/index.ts';
 import { LoggerError } from '../../errors.ts';
@@ -43,6 +43,15 @@ function isFormerClient({ headers, raw, method, routeOptions }: FastifyRequest):
   return !isAppend(method, routeOptions.url) || headers['content-type'] === BATCH_TYPE;
 }
 
+const keptBodies = new WeakMap<IncomingMessage, Buffer>();
+
+/** Copies a body that its handler is about to use up, if the request may yet have to go to a successor. */
+export function keepForSuccessor(request: FastifyRequest, body: Buffer, { service }: ApiContext): Buffer {
+  if (!service.cluster.staysLeader && wantsForwarding(request))
+    keptBodies.set(request.raw, Buffer.from(body));
+  return body;
+}
+
 /** Sends the leader's response to the client. Rejects only before a response has begun. */
 export async function forwardToLeader(
   request: FastifyRequest,
@@ -50,8 +59,9 @@ export async function forwardToLeader(
   context: ApiContext,
 ): Promise<void> {
   const { raw, method, url, headers, sample, routeOptions } = request;
+  const kept = keptBodies.get(raw);
   // The handler has consumed the body, so the client must send it again.
-  if (hasBody(raw) && (raw.readableDidRead || raw.readableEnded))
+  if (!kept && hasBody(raw) && (raw.readableDidRead || raw.readableEnded))
     throw new LoggerError('no-leader', 'the leader changed during the request: retry it');
   const limit = {
     bytes: routeOptions.config.bodyBytes ?? context.limits.bodyBytes,
@@ -71,7 +81,8 @@ export async function forwardToLeader(
   const ticket = hasBody(raw) ? context.service.admission.begin() : null;
   const place = placeInLine(raw.socket);
   try {
-    const body = ticket ? await receiveBody(raw, reply.raw, limit, ticket) : Buffer.alloc(0);
+    if (kept) ticket?.resize(kept.length);
+    const body = kept ?? (ticket ? await receiveBody(raw, reply.raw, limit, ticket) : Buffer.alloc(0));
     sample.bytes = body.length;
     if (place.before !== null) await place.before;
     sample.code = 'forwarded';

@@ -27,7 +27,7 @@ import type { ApiLimits } from '../bounds.ts';
 import { placeInLine } from '../connections/line.ts';
 import type { ApiContext, Sample } from '../context.ts';
 import { isSequenceTaken } from '../ingest/store.ts';
-import { wantsForwarding } from '../leader/forward.ts';
+import { keepForSuccessor, wantsForwarding } from '../leader/forward.ts';
 import { awaitElection, isLeaderKnown, refuseUnlessLeading } from '../leader/redirect.ts';
 import { json, type Operation } from '../openapi.ts';
 import { CODING_PARAMETER, PRODUCER_ERRORS, PRODUCER_PARAMETERS } from '../request/append-fields.ts';
@@ -76,7 +76,7 @@ async function append(
     request.sample,
     (ticket) =>
       receiveBody(request.raw, reply.raw, limitOf(type, limits), ticket).then((body) =>
-        prepare(type, body, request, ticket, context).catch((error) => {
+        prepare(type, keepForSuccessor(request, body, context), request, ticket, context).catch((error) => {
           throw type === NDJSON || type === JSON_TYPE ? namingLines(error, request.url) : error;
         }),
       ),

@@ -143,6 +143,9 @@ export class ReplicationDriver implements ReplicatedLog {
   get catchUp(): CatchUp {
     return this.#catchUp.value;
   }
+  get isTransferring(): boolean {
+    return Boolean(this.#replica.state.leading?.transfer);
+  }
   get session(): string | null {
     return this.#replica.state.leading?.session ?? null;
   }

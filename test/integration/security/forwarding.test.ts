@@ -93,6 +93,34 @@ test('a token works at every follower', async (t) => {
   });
 });
 
+test('a client with a token that never retries notices no transfer', async (t) => {
+  const loggers = await cluster(t);
+  for (const logger of loggers.all) logger.start();
+  const sent: string[] = [];
+  const refusals: string[] = [];
+  for (let round = 0; round < 3; round += 1) {
+    const leader = await loggers.inSync();
+    let isOver = false;
+    const clients = [leader, leader, leader, ...loggers.all].map(async (logger) => {
+      while (!isOver) {
+        const value = String(sent.length);
+        sent.push(value);
+        const { status, text } = await call(logger, 'POST', '/log', value);
+        if (status !== 200) refusals.push(text);
+      }
+    });
+    try {
+      await call(leader, 'POST', '/leader/transfer', '{}', json);
+      await eventually('another logger leads', async () => (await loggers.inSync()) !== leader);
+    } finally {
+      isOver = true;
+      await Promise.all(clients);
+    }
+  }
+  assert.deepEqual(refusals, []);
+  assert.deepEqual((await valuesAt(loggers.all[0])).sort(), sent.sort());
+});
+
 test('a follower forwards to a leader of the last release, and redirects its client', async (t) => {
   const release = await lastRelease();
   const loggers = await cluster(t);

@@ -233,7 +233,41 @@ test('a write is refused for certain if the leader cannot be reached', async (t)
   assertProblem(await send(`${follower.url}/api/v1/topics/a`, { method: 'DELETE', headers }), 'no-leader');
 });
 
-test('a logger that loses its leadership while a body arrives asks for a retry', async (t) => {
+for (const [what, body] of [
+  ['small', 'a'],
+  ['large', 'a'.repeat(Math.min(LIMITS.recordBytes, 500_000))],
+])
+  test(`a ${what} append that a transfer has held is forwarded to the successor`, async (t) => {
+    const [former, successor] = [await audited(t), await audited(t)];
+    former.logger.replicated.isTransferring = true;
+    const append = former.logger.partition.appendBatch.bind(former.logger.partition);
+    former.logger.partition.appendBatch = (batch) => {
+      former.logger.follow({ id: 'successor', api: successor.url });
+      return append(batch);
+    };
+    assert.equal(
+      (await post(former, gzipSync(body), { ...stamped, 'content-encoding': 'gzip' })).status,
+      200,
+    );
+    assert.deepEqual(await successor.logger.values(), [body]);
+    assert.deepEqual(await former.logger.values(), []);
+  });
+
+test('an append whose body arrives after the end of the leadership is forwarded', async (t) => {
+  const [former, successor] = [await audited(t), await audited(t)];
+  const client = new RawClient(former.port);
+  client.write(
+    `POST /api/v1/log HTTP/1.1\r\nHost: a\r\nAuthorization: Bearer ${TOKEN}\r\nExpect: 100-continue\r\nConnection: close\r\nContent-Length: 1\r\n\r\n`,
+  );
+  await until('the body is expected', () => client.text.includes('100 Continue'));
+  former.logger.follow({ id: 'successor', api: successor.url });
+  client.write('a');
+  await client.closed();
+  assert.equal(client.answers[1].status, 200);
+  assert.deepEqual(await successor.logger.values(), ['a']);
+});
+
+test('a logger that loses its leadership while the body of a command arrives asks for a retry', async (t) => {
   const { leader, follower } = await pair(t);
   const client = new RawClient(leader.port);
   client.write(
