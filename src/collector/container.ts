@@ -54,11 +54,11 @@ export class Container {
     this.#saved = saved;
     this.#listener = listener;
     // A limit that was removed may still owe a notice.
-    const owes = saved?.allowances?.some(({ dropped }) => dropped);
-    const perMinute = listener.bytesPerMinute ?? (owes ? Number.MAX_SAFE_INTEGER : null);
-    this.#limits = (perMinute === null ? [] : ([STDOUT, STDERR] as const)).map(
+    const { bytesPerMinute } = listener;
+    const hasLimits = bytesPerMinute !== undefined || saved?.allowances?.some(({ dropped }) => dropped);
+    this.#limits = (hasLimits ? ([STDOUT, STDERR] as const) : []).map(
       (stream) =>
-        new RateLimit(perMinute ?? 0, saved?.allowances?.[stream], {
+        new RateLimit(bytesPerMinute, saved?.allowances?.[stream], {
           onDecided: (record, isKept) => this.#streams[stream].settle(record, isKept),
           onDropped: (dropped) => listener.onDropped(dropped),
         }),

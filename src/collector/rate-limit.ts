@@ -55,10 +55,13 @@ export class RateLimit {
   /** When the end of the log was reached, by both clocks. */
   #silence: { readonly nowMs: number; readonly atMs: number } | null = null;
 
-  constructor(perMinute: number, saved: Allowance | undefined, listener: LimitListener) {
-    this.#perMinute = perMinute;
+  /** Without `perMinute`, it keeps every record, and only passes on a saved notice. */
+  constructor(perMinute: number | undefined, saved: Allowance | undefined, listener: LimitListener) {
+    this.#perMinute = perMinute ?? Number.MAX_SAFE_INTEGER;
     this.#listener = listener;
-    this.#allowance = structuredClone(saved) ?? { bytes: perMinute, atMs: 0 };
+    this.#allowance = structuredClone(saved) ?? { bytes: this.#perMinute, atMs: 0 };
+    // Only a line with a later time would pay off a saved debt.
+    if (perMinute === undefined) this.#allowance.bytes = this.#perMinute;
   }
 
   get saved(): Allowance {

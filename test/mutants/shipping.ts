@@ -151,6 +151,12 @@ const FAULTS: Faults = {
     'undefined',
     limit,
   ],
+  'limit: the debt of a removed limit drops lines': [
+    'src/collector/rate-limit.ts',
+    'if (perMinute === undefined) this.#allowance.bytes = this.#perMinute;',
+    '',
+    limit,
+  ],
   'limit: the last lines are dropped too': ['src/collector/rate-limit.ts', '128 * 1024', '1', limit],
   'shipping: printed records are collected again': [
     SOURCE,

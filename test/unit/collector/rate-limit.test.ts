@@ -153,6 +153,24 @@ test('after a kill, the waiting lines are stored and the dropped ones reported, 
   }
 });
 
+test('a limit that is gone drops nothing while its notice is owed, also if the times of the lines stand still', () => {
+  const node = nodeOf();
+  const floodMs = node.nowMs;
+  node.flood(1000);
+  node.run(1500).settings.rateLimits = [];
+  for (let kills = 0; kills < 3; kills += 1) {
+    node.kill();
+    for (let line = 0; line < 500; line += 1)
+      node.files.append(
+        WEB,
+        node.line(`late ${line} `.padEnd(KiB, '.'), 'stdout', 'F', floodMs - node.nowMs),
+      );
+    node.start().run(1500);
+  }
+  node.run(70_000);
+  assert.deepEqual([node.keptOf().length, node.droppedOf()], [KEPT + 1500, 1000 - KEPT]);
+});
+
 test('a deleted pod gets its last lines and its notice at once', () => {
   const node = nodeOf();
   node.flood(1000);
