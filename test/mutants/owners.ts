@@ -67,6 +67,7 @@ export const OWNER_MUTANTS = {
     '${this.#numberOf(filter.block.head)}',
     '${name}',
   ]),
+  ...without('search/trouble/line-filter.ts', 'search/twins', 'key = block.head', ['block.head']),
   ...without('search/blocks/archive.ts', 'search/twins', '${VERSIONS}/${name}', ['${name}']),
   ...withoutEach(
     'search/host/time-bounds.ts',

@@ -122,7 +122,7 @@ export class Scans {
       },
       filterBlock: (filter) => ofContent(filter, ofWriter(filter)),
     };
-    const query = narrowed(compiled, wanted, period);
+    const query = narrowed(compiled, wanted, period, this.#masks);
     const request = { ...period, isBackward: true };
     return Array.from(partitions ?? workload?.partitions ?? this.#partitions.keys(), (partition) => ({
       ...(this.#partitions.get(partition) as WalkParts),

@@ -2,11 +2,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { binarySearch } from '../../../src/lib/binary-search.ts';
+import { DictionaryPage } from '../../../src/search/blocks/column.ts';
 import { forRows, NO, UNSURE, YES } from '../../../src/search/filter/match-mask.ts';
 import { dropOutside } from '../../../src/search/scan/candidates.ts';
 import { Scans } from '../../../src/search/trouble/scans.ts';
 import { Timeline } from '../../../src/search/trouble/timeline.ts';
-import { app, HOUR, loggerWith, troubleOf } from '../../support/trouble.ts';
+import { access, app, HOUR, loggerWith, troubleOf } from '../../support/trouble.ts';
 
 for (const isIndexed of [false, true])
   test(`one scan counts the lines, errors and fatal lines of a suspect${isIndexed ? ' in the index' : ''}`, async (t) => {
@@ -27,6 +28,32 @@ for (const isIndexed of [false, true])
       .filter(({ workload, query, words }) => workload && !words && query.startsWith('NOT stream:=event'));
     assert.equal(ofLines.length, 1);
   });
+
+test('a list that reuses the complaints of another period or workload equals a scan', async (t) => {
+  const served = (name: string) => app(name).every(20, 3 * HOUR, 0, 'served');
+  const stories = [
+    served('refused').every(5, 2 * HOUR, 0, 'dial db:5432: connection refused'),
+    served('gateway').every(5, 1800, 0, 'GET /cart 502'),
+    served('healthy').every(5, 1800, 0, 'GET /cart 200'),
+    // Its status is 200, and 502 is the size of the response.
+    served('proxy').every(5, 1800, 0, access(200)),
+  ];
+  using scanned = loggerWith(stories);
+  using indexed = loggerWith(stories);
+  await indexed.index();
+  for (const options of [{ query: 'workload:=healthy' }, { seconds: 600 }, { seconds: 3 * HOUR }, {}]) {
+    const [expected, found] = [await troubleOf(scanned, options), await troubleOf(indexed, options)];
+    assert.deepEqual(found.trouble, expected.trouble);
+    const names = found.trouble.map(({ workload }) => workload).sort();
+    assert.deepEqual(names, options.query ? [] : ['gateway', 'refused']);
+  }
+  const { mock } = t.mock.method(DictionaryPage.prototype, 'textOf');
+  await troubleOf(indexed, { query: 'workload:=healthy' });
+  assert.ok(
+    mock.calls.every(({ result }) => !/served|GET/.test(result)),
+    'no message is read again',
+  );
+});
 
 test('a period reads the times only of the parts that it cuts and that have matches', () => {
   const read = [];

@@ -9,6 +9,7 @@ import { zonedMs } from '../../../src/search/fields/zones.ts';
 import { stateOf } from '../../../src/search/index.ts';
 import { readingSettingsOf } from '../../../src/search/protocol/types.ts';
 import { searchOf } from '../../../src/search/records/needle-search.ts';
+import { knownFailuresOf } from '../../../src/search/trouble/line-filter.ts';
 import { Masks } from '../../../src/search/trouble/masks.ts';
 import { Workloads } from '../../../src/search/trouble/workloads.ts';
 import { loggerOf } from '../../support/search-engine.ts';
@@ -87,6 +88,13 @@ testTwins(
       masks.filterOf(name, { kind, operands: [] })({ block: { head } });
     return maskOf(first, 'and') === maskOf(second, 'or');
   },
+);
+
+testTwins(
+  'the failures that lists of trouble keep',
+  { head: { rows: 1 } },
+  { head: { rows: 1 } },
+  (first, second) => knownFailuresOf(first) === knownFailuresOf(second),
 );
 
 testTwins(
