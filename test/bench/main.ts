@@ -241,7 +241,11 @@ const WORKS: { readonly [Name in keyof Results]: () => Promise<Results[Name]> } 
       memoryMiB: asked.flags.memory === undefined ? undefined : whole('memory', [256, 65_536]),
       log,
     }),
-  trouble: () => trouble(podsText('1000')),
+  trouble: () =>
+    trouble(
+      { ...podsText('1000'), deployments: whole('workloads', [40, 10_000]) },
+      whole('limited', [0, 10_000]),
+    ),
   collector: () => collector(podsText('20'), whole('seconds', SECONDS, '20')),
   path: () => wholePath(podsText('100')),
   export: () => tableExport(podsText('1000')),

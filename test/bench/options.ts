@@ -30,6 +30,7 @@ const USAGE = `usage: npm run bench -- WORK [--json] [flags]
   silent      [--megabytes N] [--topics N] [--seconds N] [--runs N] [--memory MIB]   1,000 living namespaces and N silent ones, against 40,
                                                              beside consumers, backups and searches; needs Java and Python
   trouble     [--megabytes N] [--logs FOLDER]                the list of workloads in trouble, with N MB in two hours and with a tenth
+              [--workloads N] [--limited N]                  with N healthy workloads, and N more whose lines a rate limit drops
   collector   [--megabytes N] [--seconds N] [--logs DIR]     the collector's cost, and its fairness in a flood; builds for minutes, once
   path        [--megabytes N] [--logs FOLDER]                the collector and three loggers, beside vlagent and three VictoriaLogs
   export      [--megabytes N] [--logs FOLDER]                their export from a bucket to Parquet, by one worker and by two
@@ -96,6 +97,8 @@ const OPTIONS = {
   mebibytes: { type: 'string', default: '1024' },
   memory: { type: 'string' },
   keys: { type: 'string' },
+  workloads: { type: 'string', default: '60' },
+  limited: { type: 'string', default: '0' },
   pending: { type: 'string', default: '1000' },
 } as const;
 

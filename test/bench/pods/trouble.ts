@@ -1,5 +1,6 @@
 // What the list of workloads in trouble costs, with a tenth of the lines and with all of them in the last two hours.
 import { setTimeout as sleep } from 'node:timers/promises';
+import { limitNoticeOf } from '../../../src/shipping/rejections.ts';
 import { linesOf, PodStory, storyRequestOf } from '../../support/pod-story.ts';
 import { median } from '../numbers.ts';
 import type { Report } from '../reports.ts';
@@ -33,17 +34,23 @@ const FAILURES: readonly ((story: PodStory) => PodStory)[] = [
   (story) => story.every(2, SECONDS, SECONDS / 4, 'INFO consumed'),
 ];
 
-async function measure(text: TextOptions) {
+/** A collector reports the dropped lines once a minute, and their number is never the same. */
+const dropsLines = (story: PodStory, at: number): PodStory =>
+  story.every(60, SECONDS - (at % 60), 0, (ago: number) =>
+    story.writes(ago, limitNoticeOf({ lines: 1000 + 7 * at + ago, bytes: 200 * (1000 + ago) })),
+  );
+
+async function measure(text: TextOptions, limited: number) {
   await using rig = await startLoggers(1);
   const { api, pid } = await rig.leader();
   const workload = new Workload({ ...text, days: SECONDS / 86_400, pollMs: 20_000 });
   // In the busiest namespaces.
-  const stories = Array.from({ length: BROKEN }, (_, at) =>
-    FAILURES[at % FAILURES.length](
-      new PodStory(`broken-${at}`, workload.startMs + 1000 * SECONDS, { namespace: `team-${at}` }),
-    ),
-  );
-  const failures = linesOf(stories);
+  const storyOf = (name: string, at: number): PodStory =>
+    new PodStory(`${name}-${at}`, workload.startMs + 1000 * SECONDS, { namespace: `team-${at % 40}` });
+  const failures = linesOf([
+    ...Array.from({ length: BROKEN }, (_, at) => FAILURES[at % FAILURES.length](storyOf('broken', at))),
+    ...Array.from({ length: limited }, (_, at) => dropsLines(storyOf('limited', at), at)),
+  ]);
   const headers = { 'content-type': 'application/json', 'dlog-topic': BY_NAMESPACE };
   for (let step = 1; step <= STEPS; step += 1) {
     await send(
@@ -62,12 +69,12 @@ async function measure(text: TextOptions) {
   let rows = 0;
   for (let run = 0; run <= RUNS; run += 1) {
     const fromMs = threadsMs(pid);
-    const { trouble, complete, checked } = await ask('trouble?maxAge=0');
+    const { trouble, troubleCount, complete, checked } = await ask('trouble?maxAge=0');
     costsMs.push(threadsMs(pid) - fromMs);
     const found = trouble.filter((row) => row.workload.startsWith('broken-') && row.cause);
     if (!complete || found.length !== BROKEN)
       throw new Error(`${found.length} of ${BROKEN} are listed. ${checked}`);
-    rows = trouble.length;
+    rows = troubleCount;
     await untilQuiet(rig.pids);
   }
 
@@ -96,10 +103,13 @@ async function measure(text: TextOptions) {
   };
 }
 
-export async function trouble(text: TextOptions) {
+export async function trouble(text: TextOptions, limited: number) {
   return {
-    text: textName(text),
-    sizes: [await measure({ ...text, megabytes: text.megabytes / 10 }), await measure(text)],
+    text: `${textName(text)} of ${text.deployments} workloads${limited > 0 ? ` and ${limited} limited ones` : ''}`,
+    sizes: [
+      await measure({ ...text, megabytes: text.megabytes / 10 }, limited),
+      await measure(text, limited),
+    ],
   };
 }
 

@@ -18,6 +18,8 @@ export interface TextOptions {
    * and the last hour is a small part of its blocks. The pods also write more formats.
    */
   readonly isWeek?: boolean;
+  /** The number of Deployments, if not the usual one. Each gets at least one pod. */
+  readonly deployments?: number;
 }
 
 export interface Pod {
@@ -95,14 +97,18 @@ export class Workload {
   readonly #hashes: readonly string[];
 
   /** The last line of `megabytes` is a few minutes old. */
-  constructor({ megabytes, logs, days, pollMs, isWeek }: TextOptions, namespaces = NAMESPACES, pods = PODS) {
+  constructor(
+    { megabytes, logs, days, pollMs, isWeek, deployments = DEPLOYMENTS }: TextOptions,
+    namespaces = NAMESPACES,
+    pods = Math.max(PODS, deployments),
+  ) {
     const random = this.#random;
     this.#programs = logs === undefined ? generatedPrograms(random) : replayedPrograms(logs, random);
     this.#namespaces = namespaces;
     this.#bytesPerMs = days === undefined ? BYTES_PER_MS : (1e6 * megabytes) / (days * 86_400_000);
     this.#pollMs = pollMs ?? (days === undefined ? POLL_MS : SLOW_POLL_MS);
     this.#weekBytes = isWeek ? 1e6 * megabytes : null;
-    this.#hashes = Array.from({ length: Math.max(DEPLOYMENTS, namespaces) }, () => random.hex());
+    this.#hashes = Array.from({ length: Math.max(deployments, namespaces) }, () => random.hex());
     this.pods = Array.from({ length: pods }, (_, slot) => this.#newPod(slot, pods));
     const lengthMs = isWeek ? WEEK_MS : (1.02e6 * megabytes) / this.#bytesPerMs;
     this.startMs = 60_000 * Math.floor((Date.now() - lengthMs) / 60_000 - 2);
