@@ -7,7 +7,7 @@ import { NO } from '../filter/match-mask.ts';
 import type { Period, Range } from '../protocol/types.ts';
 import type { Records } from '../records/records.ts';
 import type { Sink } from '../scan/walk.ts';
-import { areKnown, type Coded, keysOf, valueAt } from '../summaries/coded.ts';
+import { areKnown, type Coded, type Keys, keysOf, valueAt } from '../summaries/coded.ts';
 import { Selection } from '../summaries/selection.ts';
 import type { Summary } from '../summaries/summary.ts';
 import type { AddCell, BucketOf } from '../summaries/tally.ts';
@@ -57,12 +57,20 @@ export class Counter implements Sink {
 
   constructor(plan: CountPlan) {
     this.#plan = { ...plan, fields: plan.fields.map(ruleFieldOf) };
-    this.#readers = [...IDENTITY_READERS, ...this.#plan.fields.map(readerOf)];
+    this.#readers = this.#plan.fields.map(readerOf);
   }
 
-  #adderOf(values: Values, range: Range): AddCell {
-    const { length } = IDENTITY_READERS;
-    return this.#plan.adderOf(identityOf(values.slice(0, length)), values.slice(length), range);
+  /** The keys of these rows or streams, and the adder for one of each key. A workload may have thousands of keys, but gets one identity. */
+  #groupsOf(mask: Uint8Array, columns: readonly Coded[], range: Range): [Keys, (place: number) => AddCell] {
+    const [names, fields] = [columns.slice(0, NOBODY.length), columns.slice(NOBODY.length)];
+    const ofNames = keysOf(mask, names);
+    const identities = new Map<number, Identity>();
+    const adderOf = (place: number): AddCell => {
+      const key = ofNames.keys[place] as number;
+      const identity = identities.getOrInsertComputed(key, () => identityOf(valuesAt(names, place)));
+      return this.#plan.adderOf(identity, valuesAt(fields, place), range);
+    };
+    return [keysOf(mask, fields, ofNames), adderOf];
   }
 
   /** Reads no further name once every line has one. */
@@ -76,7 +84,7 @@ export class Counter implements Sink {
 
   take(entry: Entry, _records: Records, _place: number, range: Range): boolean {
     const values = this.#readers.map((read) => read(entry)[0] ?? null);
-    this.#adderOf(values, range)(entry.timeMs, 1, 0);
+    this.#plan.adderOf(identityIn(entry), values, range)(entry.timeMs, 1, 0);
     return true;
   }
 
@@ -85,8 +93,9 @@ export class Counter implements Sink {
     if (!areKnown(columns)) return false;
     // A summary knows a field of the lines only if the block lacks it.
     if (this.#plan.needsField) return true;
-    const tally = summary.tally(mask, keysOf(mask, columns), period, this.#plan.bucketOf);
-    tally?.handOver((stream) => this.#adderOf(valuesAt(columns, stream), range));
+    const [keys, adderOf] = this.#groupsOf(mask, columns, range);
+    const tally = summary.tally(mask, keys, period, this.#plan.bucketOf);
+    tally?.handOver(adderOf);
     return tally !== null;
   }
 
@@ -98,8 +107,7 @@ export class Counter implements Sink {
     }
     const selection = new Selection(block, mask);
     const columns = this.#columnsOf((field) => selection.field(field));
-    const adderOf = (place: number): AddCell => this.#adderOf(valuesAt(columns, place), range);
-    selection.count(keysOf(selection.mask, columns), adderOf, bucketOf);
+    selection.count(...this.#groupsOf(selection.mask, columns, range), bucketOf);
   }
 }
 

@@ -1,5 +1,5 @@
-// One list asks hundreds of questions, each for one workload and one kind of line. The questions repeat both halves, so this keeps the
-// verdicts of each half on each block.
+// One list asks hundreds of questions, each for one workload and one kind of line. The questions repeat their parts, so this keeps the
+// verdicts of each part on each block.
 import { LRUCache } from 'lru-cache';
 import { remembered } from '../../lib/bounded-cache.ts';
 import { isZero } from '../blocks/vectors.ts';
@@ -38,6 +38,8 @@ function bothPacked(one: MatchMask, packed: Packed, rows: number): MatchMask {
   return mask;
 }
 
+const compiledOf = remembered((syntax: Syntax): Query => compileAll(syntax, ''));
+
 /** For one search. */
 export class Masks {
   readonly #kept = new LRUCache<string, Packed>({
@@ -51,14 +53,12 @@ export class Masks {
 
   /** `name` must differ for queries that differ. The filter narrows `within`, and may change it. */
   filterOf(name: string, syntax: Syntax): (filter: BlockFilter, within?: MatchMask) => MatchMask {
-    let query: Query | undefined;
     return (filter, within = YES) => {
       if (within === NO) return NO;
       const key = `${this.#numberOf(filter.block.head)} ${name}`;
       let mask = this.#kept.get(key);
       if (mask === undefined) {
-        query ??= compileAll(syntax, name);
-        mask = packedOf(query.filterBlock(filter));
+        mask = packedOf(compiledOf(syntax).filterBlock(filter));
         this.#kept.set(key, mask);
       }
       return bothPacked(within, mask, filter.block.head.rows);

@@ -3,6 +3,7 @@ import { LRUCache } from 'lru-cache';
 import { LoggerError } from '../../errors.ts';
 import { type Aggregator, newestFirst } from '../aggregate/aggregator.ts';
 import { isSourceField } from '../fields/source.ts';
+import { type MatchMask, YES } from '../filter/match-mask.ts';
 import { compileAll, type Query } from '../filter/query.ts';
 import type { Collector, Hit, PartitionState, Period, SearchRequest, Slice } from '../protocol/types.ts';
 import { invalidQuery, parseQuery, type Syntax } from '../query/syntax.ts';
@@ -15,7 +16,7 @@ import { parseRuleQuery } from './fields.ts';
 import { type LineFilter, narrowed } from './line-filter.ts';
 import { type Line, lineOf } from './lines.ts';
 import { Masks } from './masks.ts';
-import { selectorOf, type Workload } from './workloads.ts';
+import { termsOf, type Workload } from './workloads.ts';
 
 /** Work that yields whenever its slice of time is over. */
 export type Sliced<Result> = AsyncGenerator<undefined, Result, void>;
@@ -100,17 +101,16 @@ export class Scans {
 
   #partitionsOf(wanted: Wanted): WalkParts[] {
     const { query: text, period, workload, partitions, isWhole } = wanted;
-    const selector = workload ? selectorOf(workload) : '';
-    const operands = [this.#selectors.memo(selector)];
+    const terms = workload ? termsOf(workload).reverse() : [];
     // A named cluster may have a workload of the same name.
-    if (workload?.cluster === null) operands.push(this.#selectors.memo('NOT cluster:*'));
-    if (!isWhole) operands.unshift(this.#selection);
-    const writer: Syntax = { kind: 'and', operands };
-    const content = this.#contents.memo(text);
-    const isAll = isWhole || this.#request.query === '';
-    const ofWriter = this.#masks.filterOf(`${isAll ? 'all' : 'selected'} of ${selector}`, writer);
-    const ofContent = this.#masks.filterOf(text, content);
-    const syntax: Syntax = { kind: 'and', operands: [writer, content] };
+    if (workload?.cluster === null) terms.push('NOT cluster:*');
+    const parts = [
+      ...terms.map((term) => [`of ${term}`, this.#selectors.memo(term)] as const),
+      ...(isWhole ? [] : [['selected', this.#selection] as const]),
+      [`with ${text}`, this.#contents.memo(text)] as const,
+    ];
+    const filters = parts.map(([name, part]) => this.#masks.filterOf(name, part));
+    const syntax: Syntax = { kind: 'and', operands: parts.map(([, part]) => part) };
     // Most scans read no record.
     let forRecords: Query | undefined;
     const ofRecords = (): Query => (forRecords ??= compileAll(syntax, this.#request.query));
@@ -120,7 +120,7 @@ export class Scans {
       get prefilter() {
         return ofRecords().prefilter;
       },
-      filterBlock: (filter) => ofContent(filter, ofWriter(filter)),
+      filterBlock: (filter) => filters.reduce<MatchMask>((within, one) => one(filter, within), YES),
     };
     const query = narrowed(compiled, wanted, period, this.#masks);
     const request = { ...period, isBackward: true };
