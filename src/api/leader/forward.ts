@@ -60,13 +60,14 @@ export async function forwardToLeader(
   refuseDeclaredSize(raw, limit);
   const leaving = new AbortController();
   if (reply.raw.closed) leaving.abort();
-  reply.raw.once('close', () => leaving.abort());
+  // To abort creates an error with a stack trace, and after a whole response nothing is left to end.
+  reply.raw.once('close', () => reply.raw.writableFinished || leaving.abort());
   // A read may never end, and must not delay a shutdown. The routes with `forward=true` never wait, and a page waits for them.
-  const left = AbortSignal.any([
-    leaving.signal,
+  const ends = [
     ...(READS.includes(method) ? [context.forwarder.stopping] : []),
     ...(asksForForwarding(request) ? [AbortSignal.timeout(2 * context.bounds.leaderWaitMs)] : []),
-  ]);
+  ];
+  const left = ends.length === 0 ? leaving.signal : AbortSignal.any([leaving.signal, ...ends]);
   // The body is received here first, so a client that stalls holds nothing on the leader.
   const ticket = hasBody(raw) ? context.service.admission.begin() : null;
   const place = placeInLine(raw.socket);

@@ -41,8 +41,10 @@ const REQUEST_FIELDS = [
 /** These describe the leader's connection, not its response. */
 const HOP_FIELDS = ['connection', 'keep-alive', 'transfer-encoding', 'content-length', 'date'];
 const ANSWER_MAX_BYTES = 64 * 1024;
-/** Further requests wait for a connection. The leader closes an idle one later than `timeout`. */
-const AGENT = { keepAlive: true, maxSockets: 1024, maxFreeSockets: 32, timeout: 30_000 };
+/** Further requests wait for a connection. One commit answers many requests, so all connections may become idle at once. */
+const SOCKETS_MAX = 1024;
+/** The leader closes an idle connection later than `timeout`. */
+const AGENT = { keepAlive: true, maxSockets: SOCKETS_MAX, maxFreeSockets: SOCKETS_MAX, timeout: 30_000 };
 
 export interface Forwarded {
   readonly method: string;

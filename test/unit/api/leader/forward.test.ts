@@ -206,6 +206,23 @@ test('a client that leaves a stream frees its place on the leader, and a leader 
   await assert.rejects(send(url, { headers }));
 });
 
+test('appends that the leader answers all at once keep their connections', async (t) => {
+  const clients = 50;
+  const sockets = new Set();
+  const waiting = [];
+  const leader = await scripted(t, (incoming, response) => {
+    sockets.add(incoming.socket);
+    incoming.resume().on('end', () => {
+      if (waiting.push(response) === clients) for (const one of waiting.splice(0)) one.end('{}');
+    });
+  });
+  const follower = await audited(t);
+  follower.logger.follow(leader);
+  for (let round = 0; round < 2; round += 1)
+    await Promise.all(Array.from({ length: clients }, () => post(follower, 'a', headers)));
+  assert.equal(sockets.size, clients);
+});
+
 test('a write is refused for certain if the leader cannot be reached', async (t) => {
   const { leader, follower } = await pair(t, { leaderWaitMs: 50 });
   await leader.api.close(0);
