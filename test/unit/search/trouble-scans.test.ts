@@ -7,7 +7,7 @@ import { forRows, NO, UNSURE, YES } from '../../../src/search/filter/match-mask.
 import { dropOutside } from '../../../src/search/scan/candidates.ts';
 import { Scans } from '../../../src/search/trouble/scans.ts';
 import { Timeline } from '../../../src/search/trouble/timeline.ts';
-import { access, app, HOUR, loggerWith, troubleOf } from '../../support/trouble.ts';
+import { access, app, HOUR, loggerWith, rowsOf, troubleOf } from '../../support/trouble.ts';
 
 for (const isIndexed of [false, true])
   test(`one scan counts the lines, errors and fatal lines of a suspect${isIndexed ? ' in the index' : ''}`, async (t) => {
@@ -53,6 +53,21 @@ test('a list that reuses the complaints of another period or workload equals a s
     mock.calls.every(({ result }) => !/served|GET/.test(result)),
     'no message is read again',
   );
+});
+
+test('workloads that share a block and a name or a namespace keep their own lines', async () => {
+  const failing = (name: string, namespace: string, seconds: number) =>
+    app(name, { namespace }).every(seconds, 600, 0, 'ERROR dial db:5432: connection refused');
+  const rows = await rowsOf([
+    failing('web', 'shop', 5),
+    failing('web', 'bank', 10),
+    failing('db', 'shop', 20),
+  ]);
+  assert.deepEqual(rows.map(({ namespace, workload, count }) => `${namespace}/${workload} ${count}`).sort(), [
+    'bank/web 60',
+    'shop/db 30',
+    'shop/web 120',
+  ]);
 });
 
 test('a period reads the times only of the parts that it cuts and that have matches', () => {
