@@ -23,6 +23,15 @@ const UNCOMPARED = [
 /** How rows, aggregations and LogQL say that their time was up. */
 const CUT_SHORT = /"reason":"timeout"|"time-limit"|"sampled":true|[Tt]he time limit was reached/;
 const HOUR_MS = 3_600_000;
+/**
+ * As in a logger's list, the lines are parsed, and fields with one value, many values or long ones count too. The sample is any 5,000
+ * lines: for the newest, VictoriaLogs would sort its whole period.
+ */
+const PEER_FIELDS = [
+  '* | limit 5000 | unpack_json',
+  String.raw`unpack_logfmt if (_msg:~"^\\w+=")`,
+  'facets 5 max_values_per_field 5000 max_value_len 100000 keep_const_fields',
+].join(' | ');
 
 function stepSeconds({ sinceMs, untilMs }: Terms): number {
   if (untilMs - sinceMs > 24 * HOUR_MS) return 3600;
@@ -149,7 +158,7 @@ export function peerAt(url: string, terms: Terms, period: Query = {}) {
         ),
     total: (query: string, field: string) => async () =>
       sum((await rows(query)).map((row) => Number(JSON.parse(row)[field]) || 0)),
-    fields: async () => (await rows('* | limit 5000 | facets 5')).length,
+    fields: async () => new Set((await rows(PEER_FIELDS)).map((row) => JSON.parse(row).field_name)).size,
     patterns: async () => (await rows('* | collapse_nums prettify | top 50 by (_msg)')).length,
     p99: (filter: string, field: string) => async () =>
       (await rows(`${filter} | stats by (_time:${stepSeconds(terms)}s) quantile(0.99, ${field})`)).length,
