@@ -1,4 +1,5 @@
 // The pods of a cluster that writes 10 GB a day, and what each node's collector finds when it polls: about 70 lines of 20 namespaces.
+import { sourceOf } from '../../../src/shipping/pod-source.ts';
 import { Random, SEED } from '../../support/random.ts';
 import { RARE_WORD } from '../search/lines.ts';
 import { FORMATS, FORMATS_OF_A_WEEK, type Format, formatted, type Request, requestOf } from './formats.ts';
@@ -76,6 +77,16 @@ function isoOf(ms: number): string {
   return `${lastMinute.text}${digits.slice(1, 3)}.${digits.slice(3)}Z`;
 }
 
+/** Those of a Deployment's pod that Helm has installed. */
+export const labelsOf = (app: string, version: number, hash: string): Record<string, string> => ({
+  'app.kubernetes.io/name': app,
+  'app.kubernetes.io/instance': `${app}-live`,
+  'app.kubernetes.io/version': `2.${version}.1`,
+  'app.kubernetes.io/managed-by': 'Helm',
+  'helm.sh/chart': `${app}-1.${version}.0`,
+  'pod-template-hash': hash,
+});
+
 export class Workload {
   /** The busiest first. */
   readonly pods: Pod[];
@@ -121,12 +132,7 @@ export class Workload {
       'k8s.pod.name': name,
       'k8s.container.restart_count': '0',
       'k8s.pod.uid': random.uuid(),
-      'k8s.pod.label.app.kubernetes.io/name': app,
-      'k8s.pod.label.app.kubernetes.io/instance': `${app}-live`,
-      'k8s.pod.label.app.kubernetes.io/version': `2.${rank}.1`,
-      'k8s.pod.label.app.kubernetes.io/managed-by': 'Helm',
-      'k8s.pod.label.helm.sh/chart': `${app}-1.${rank}.0`,
-      'k8s.pod.label.pod-template-hash': this.#hashes[rank],
+      ...sourceOf({ labels: labelsOf(app, rank, this.#hashes[rank]) }),
     };
     const formats = this.#weekBytes === null ? FORMATS : FORMATS_OF_A_WEEK;
     return {

@@ -63,8 +63,8 @@ const MINIMAL_OBJECTS = [
   },
 ];
 
-/** Reads the folder `pods` in `root`. */
-export async function podOf(kind: Kind, root: string, api: string) {
+/** Reads the folder `pods` in `root`. `variables` are for the built-in collector. */
+export async function podOf(kind: Kind, root: string, api: string, variables = {}) {
   const directory = await mkdtemp(join(root, 'state-'));
   const place = { directory, logsDirectory: join(root, 'pods'), api, onOutput: () => {} };
   if (kind === 'minimal') {
@@ -74,7 +74,10 @@ export async function podOf(kind: Kind, root: string, api: string) {
   process.env.PROGRAMS ??= dirname(dirname(built()));
   const { collector } = parse(readFileSync(join(chartDirectory, 'values-pods.yaml'), 'utf8'));
   const objects = await render({ values: { ...OPEN, collector } });
-  return localPod(objects, 'collector', { ...place, environment: imageEnvironment('.') });
+  return localPod(objects, 'collector', {
+    ...place,
+    environment: { ...imageEnvironment('.'), ...variables },
+  });
 }
 
 /** The server accepts so many bytes a second, counted before compression. */

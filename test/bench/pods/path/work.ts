@@ -16,6 +16,7 @@ import { peakMiB, processorSeconds, untilQuiet } from '../../usage.ts';
 import { nodeFiles, podOf } from '../collector/sides.ts';
 import { ALL_TOPICS, startLoggers } from '../store.ts';
 import { type TextOptions, textName } from '../workload.ts';
+import { serveApi } from './api.ts';
 import { writeLogs } from './files.ts';
 import { startVlagent } from './vlagent.ts';
 
@@ -107,13 +108,15 @@ async function linesInLog(target: string): Promise<number> {
   return lines;
 }
 
+/** Like `linesInPeer`, it counts only those that have got the labels of their pod. */
 async function recordsInIndex(api: string): Promise<number> {
-  const query = new URLSearchParams({ topic: ALL_TOPICS, since: '1971-01-01T00:00:00Z', timeout: '30s' });
+  const q = 'k8s.pod.label.pod-template-hash:*';
+  const query = new URLSearchParams({ q, topic: ALL_TOPICS, since: '1971-01-01T00:00:00Z', timeout: '30s' });
   return JSON.parse(await textAt(`${api}/api/v1/search/counts?${query}`)).matches;
 }
 
 async function linesInPeer({ url }: Peer): Promise<number> {
-  const query = new URLSearchParams({ query: '* | count() lines' });
+  const query = new URLSearchParams({ query: '"kubernetes.pod_labels.pod-template-hash":* | count() lines' });
   return Number(JSON.parse(await textAt(`${url}/select/logsql/query?${query}`)).lines);
 }
 
@@ -128,9 +131,16 @@ export async function wholePath(options: TextOptions) {
   const peers: Peer[] = [];
   for (let copy = 0; copy < COPIES; copy += 1)
     peers.push(stack.use(await startVictoriaLogs(victoriaLogs, join(root, `victoria-logs-${copy}`))));
-  const pod = await podOf('built-in', root, leader.api);
+  const kubeconfig = await serveApi(stack, root, files);
+  // With a pod's name, the collector would look for its own log.
+  const pod = await podOf('built-in', root, leader.api, { KUBECONFIG: kubeconfig, POD_NAME: '' });
   const urls = peers.map(({ url }) => url);
-  const agentPid = await startVlagent(stack, vlagent, { directory: join(root, 'vlagent'), files, urls });
+  const agentPid = startVlagent(stack, vlagent, {
+    directory: join(root, 'vlagent'),
+    kubeconfig,
+    files,
+    urls,
+  });
   pod.start();
   stack.defer(() => pod.stop('SIGKILL'));
 
@@ -182,7 +192,7 @@ export function wholePathReport(run: Awaited<ReturnType<typeof wholePath>>): Rep
       { process: 'ours ÷ theirs', 'backlog, CPU s': ratioOf(backlog), 'warm-up, CPU s': ratioOf(warmup) },
     ],
     method:
-      `One run with ${run.text} in ${run.files} files, without pod labels. New processes read ${shown(run.first.megabytes)} MB as a warm-up, ` +
+      `One run with ${run.text} in ${run.files} files, and six labels on each pod. New processes read ${shown(run.first.megabytes)} MB as a warm-up, ` +
       `and then a backlog of ${shown(run.rest.megabytes)} MB. Each counts until every copy is stored and indexed. ` +
       'Only our collector masks secrets and joins stack traces. Consul is not counted. ' +
       `The files have ${run.lines} lines with text. The log has ${found.lines}, and the VictoriaLogs have ${found.peerLines.join(', ')}. ` +
