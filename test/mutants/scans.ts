@@ -13,6 +13,12 @@ const long = unit('api/search-long');
 
 const FAULTS: Faults = {
   'scan: a stored clock hides a needle': [NEEDLES, 'isStored ? clock', 'false ? clock', sieve],
+  'scan: a needle begins where its sampled run does': [
+    NEEDLES,
+    'bytes, start - before)',
+    'bytes, start)',
+    sieve,
+  ],
   'scan: a page without one text passes all line filters': [
     'src/search/logql/line-filters.ts',
     'else if (!stage.isNegated) return NO;',

@@ -10,6 +10,8 @@ type NeedleSearch = (bytes: Buffer, from: number, to: number) => Finder;
 
 /** For a shorter needle, V8 is faster than the search for its pairs. */
 const PAIRED_CHARS_MIN = 6;
+/** For a shorter run, the search would look at nearly every pair. */
+const SAMPLED_CHARS_MIN = 4;
 const CACHE_BYTES_MAX = 4 * 1024 * 1024;
 const DIGITS = [...Buffer.from('0123456789')];
 
@@ -42,23 +44,51 @@ function searchInText(needle: string, unknown: ReadonlySet<number>): NeedleSearc
 /** By position in a needle: the bytes that may stand there. */
 type Choices = readonly (readonly number[])[];
 
+/** The positions [from, to) of a needle, whose pairs the search looks for. */
+interface Sampled {
+  readonly pairs: BytePairs;
+  readonly from: number;
+  readonly to: number;
+}
+
+/** Two unknown digits in a row allow every pair of digits, and ids are full of those. So the longest known run is sampled, unless it is short. */
+function sampledOf(choices: Choices): Sampled {
+  let [from, to] = [0, 0];
+  for (let start = 0, end = 1; end <= choices.length; end += 1)
+    if (choices[end - 1] === DIGITS) start = end;
+    else if (end - start > to - from) [from, to] = [start, end];
+  if (to - from < SAMPLED_CHARS_MIN) [from, to] = [0, choices.length];
+  const pairs = new BytePairs(to - from);
+  for (let at = from + 1; at < to; at += 1) pairs.add(choices[at - 1] ?? [], choices[at] ?? []);
+  return { pairs, from, to };
+}
+
 function searchByPairs(needle: string, unknown: ReadonlySet<number>): NeedleSearch {
   const choices = Array.from(needle, (one, at) =>
     unknown.has(at) ? DIGITS : [one.charCodeAt(0), one.toUpperCase().charCodeAt(0)],
   );
-  const pairs = new BytePairs(needle.length);
-  for (const [at, choice] of choices.entries()) pairs.add(choice, choices[at + 1] ?? []);
-  return (bytes, _, to) => (at) => findByPairs(pairs, choices, bytes, at, to);
+  const { pairs, from: before, to: end } = sampledOf(choices);
+  const after = needle.length - end;
+  return (bytes, _, to) => (at) => findByPairs(pairs, choices, before, bytes, at + before, to - after);
 }
 
-function findByPairs(pairs: BytePairs, choices: Choices, bytes: Buffer, from: number, to: number): number {
-  const { length } = choices;
+/** The sampled run must lie in [from, to). The needle has `before` characters before that run. */
+function findByPairs(
+  pairs: BytePairs,
+  choices: Choices,
+  before: number,
+  bytes: Buffer,
+  from: number,
+  to: number,
+): number {
+  const length = pairs.matchBytes;
   for (let pair = pairs.find(bytes, from, to); pair >= 0; pair = pairs.find(bytes, pair + 1, to)) {
-    // The needle begins in the run of possible pairs that ends here.
+    // The sampled run begins among the possible pairs that end here.
     const first = Math.max(from, pair + 2 - length);
     let start = pair;
     while (start > first && pairs.hasAt(bytes, start - 1)) start -= 1;
-    for (; start <= pair && start + length <= to; start += 1) if (isAt(choices, bytes, start)) return start;
+    for (; start <= pair && start + length <= to; start += 1)
+      if (isAt(choices, bytes, start - before)) return start - before;
   }
   return -1;
 }

@@ -83,6 +83,26 @@ test('a needle is found across the pieces of a stored page', () => {
     }
 });
 
+test('digits at the ends of a needle may be stored as others, but its remaining characters must all be there', () => {
+  for (const [text, written, isFound] of [
+    ['639b776c3d36', '000B776C3D99', true],
+    ['639b776c3d36', '00xb776c3d99', false],
+    ['639b776c3d36', '000b776c3d9x', false],
+    ['639b776c3d36', '000b777c3d99', false],
+    ['639b776c3d36', '00b776c3d99', false],
+    ['639b776c3d36', '000b776c3d9', false],
+    ['ab12:34.567abab', 'ab00:00.000abab', true],
+    ['ab12:34.567abab', 'ax00:00.000abab', false],
+    ['639abc36', '000abc99', true],
+    ['639abc36', '000abd99', false],
+  ] as const)
+    for (let shift = 0; shift < text.length; shift += 1)
+      for (const end of ['', '_abab']) {
+        const stored = Buffer.from('_'.repeat(shift) + written + end);
+        assert.equal(mayBeInStored(stored, { kind: 'needle', text, endsWord: false }), isFound, `${stored}`);
+      }
+});
+
 test('the first match decides a line only if it ends outside of the names', () => {
   const { testLine } = valueTestOf({ kind: 'expression', field: null, position: 0, source: 'er+o' });
   assert.equal(testLine('n=1 the.errors=2'), false);
