@@ -113,10 +113,12 @@ export function planBlock(
   if (rowsToRead > 0) both(mask, forRows(rows, YES).fill(UNSURE, 0, rowsToRead));
   const tested = rowsToRead <= 0 && sink.countsRows ? linesToTest(block, query, mask) : null;
   if (tested !== null) return { kind: 'test', candidates: new Candidates(block.head, tested, request), mask };
+  // The sink leaves a match unsure if it needs a value from its record.
+  const areMatches = !has(mask, UNSURE);
   if (has(mask, YES)) giveRows(sink, block, mask, searched);
   if (hasNarrowed(request, period)) dropOutside(block, request, mask);
   if (!has(mask, YES) && !has(mask, UNSURE)) return null;
-  return { kind: 'read', candidates: new Candidates(block.head, mask, request) };
+  return { kind: 'read', candidates: new Candidates(block.head, mask, request, areMatches) };
 }
 
 function filterAndKeep(block: OpenBlock, query: Query, verdicts: Verdicts | undefined): MatchMask {

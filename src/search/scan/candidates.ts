@@ -44,10 +44,11 @@ export class Candidates {
   /** A bit for each row, since a search may have a thousand walks. */
   readonly #bits: Int32Array;
 
-  constructor(block: Block, mask: Uint8Array, { sinceMs, untilMs }: Period) {
+  /** With `areMatches`, the unsure rows are known to match too. */
+  constructor(block: Block, mask: Uint8Array, { sinceMs, untilMs }: Period, areMatches = false) {
     this.block = block;
     this.period = { sinceMs, untilMs };
-    this.hasUnsure = has(mask, UNSURE);
+    this.hasUnsure = !areMatches && has(mask, UNSURE);
     const bits = new Int32Array(Math.ceil(block.rows / 32));
     const words = wordsOf(mask);
     for (let at = 0, { length } = words; at < length; at += 1) {
