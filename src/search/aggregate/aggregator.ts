@@ -95,6 +95,10 @@ export function labelOf(value: string): string {
   return value.slice(0, VALUE_CHARS_MAX - end.length).toWellFormed() + end;
 }
 
+/** The different labels of one record's values. Most records have one value, and a Set takes as long as the rest of counting it. */
+export const labelsOf = (values: readonly string[]): string[] =>
+  values.length < 2 ? values.map(labelOf) : [...new Set(values.map(labelOf))];
+
 /** V8 copies a part of a text up to this length. A longer part is a slice. */
 const UNSLICED_CHARS_MAX = 12;
 

@@ -8,7 +8,7 @@ import { keysOf, valueAt } from '../summaries/coded.ts';
 import { Selection } from '../summaries/selection.ts';
 import type { Summary } from '../summaries/summary.ts';
 import type { AddCell } from '../summaries/tally.ts';
-import { type Aggregator, copyOf, labelOf } from './aggregator.ts';
+import { type Aggregator, copyOf, labelOf, labelsOf } from './aggregator.ts';
 
 /** With more different values of a field, the rarer half is forgotten. */
 const VALUES_MAX = 10_000;
@@ -72,7 +72,7 @@ export class FrequentValues implements Aggregator {
 
   take(entry: Entry): boolean {
     this.#matches += 1;
-    for (const value of new Set(this.#read(entry).map(labelOf))) this.#counter.add(value, 1);
+    for (const value of labelsOf(this.#read(entry))) this.#counter.add(value, 1);
     return true;
   }
 

@@ -2,6 +2,7 @@
 import type { Level } from '../../contract/search.ts';
 import type { Fields } from './json.ts';
 import { levelOf, markedLevelOf, numberedLevelOf, syslogLevelOf } from './levels.ts';
+import { NameTable } from './name-table.ts';
 import { type Surroundings, timeOf } from './times.ts';
 
 /** The names of the fields for each role. An earlier name wins. Those below `body` are for OTLP records whose body is a map. */
@@ -66,7 +67,7 @@ interface Known {
 }
 
 export const NO_RANK = 1000;
-const KNOWN = new Map<string, Known>();
+const KNOWN = new NameTable<Known>();
 
 function know(name: string, more: Partial<Known>): void {
   KNOWN.set(name, { rank: NO_RANK, isInBody: name.startsWith('body.'), ...KNOWN.get(name), ...more });

@@ -1,9 +1,11 @@
 // The source of a line: who wrote it, as its shipper says. The content of a line never changes it.
 //
 // This is the model alone. wrappings.ts and labels.ts translate each shipper's names to it.
+
 import { SOURCE_NAMES, type SourceName } from '../../contract/search.ts';
 import { BoundedCache, remembered } from '../../lib/bounded-cache.ts';
 import type { Fields } from './json.ts';
+import { NameTable } from './name-table.ts';
 import { SERVICE_CHARS_MAX } from './roles.ts';
 import { type Workload, workloadOf } from './workload.ts';
 
@@ -82,9 +84,8 @@ export function sourceOf({
 const POD_LABEL = 'k8s.pod.label.';
 /** No query of a user has this character. */
 const STREAM_LABEL = '\0label.';
-const NAMES: ReadonlySet<string> = new Set(SOURCE_NAMES);
-/** Each field of a line is tested, and its length is cheaper than its hash. */
-const NAME_CHARS_MAX = Math.max(...SOURCE_NAMES.map(({ length }) => length));
+const NAMES = new NameTable<true>();
+for (const name of SOURCE_NAMES) NAMES.set(name, true);
 
 /** What a field of the line ends with if the source has taken its name. LogQL's parsers do the same. */
 export const EXTRACTED = '_extracted';
@@ -98,8 +99,7 @@ export const labelOfField = (field: string): string | null =>
 export const streamLabelsOf = ({ source }: { source: Source | null }): ReadonlyMap<string, string> =>
   source?.streamLabels ?? NO_LABELS;
 
-export const isSourceName = (field: string): field is SourceName =>
-  field.length <= NAME_CHARS_MAX && NAMES.has(field);
+export const isSourceName = (field: string): field is SourceName => NAMES.get(field) === true;
 
 export const isSourceField = (field: string): boolean =>
   isSourceName(field) ||
@@ -111,11 +111,15 @@ const DERIVED_LABELS = ['workload_kind', 'job', 'instance'];
 export const isInRecord = (field: string): boolean =>
   !['level', 'workload_kind', 'time'].includes(field) && !DERIVED_LABELS.includes(labelOfField(field) ?? '');
 
-export function valueIn({ names, podLabels, streamLabels }: Source, field: string): string | undefined {
-  if (isSourceName(field)) return names[field];
-  if (field.startsWith(POD_LABEL)) return podLabels.get(field.slice(POD_LABEL.length));
-  return streamLabels.get(labelOfField(field) ?? '');
+/** It cuts the label's name out of the field once: a Map takes far longer to find a new text than one that it has seen. */
+export function sourceReaderOf(field: string): (source: Source) => string | undefined {
+  if (isSourceName(field)) return ({ names }) => names[field];
+  const isOfPod = field.startsWith(POD_LABEL);
+  const label = isOfPod ? field.slice(POD_LABEL.length) : (labelOfField(field) ?? '');
+  return ({ podLabels, streamLabels }) => (isOfPod ? podLabels : streamLabels).get(label);
 }
+
+export const valueIn = (source: Source, field: string): string | undefined => sourceReaderOf(field)(source);
 
 type Pairs = readonly (readonly [field: string, value: string])[];
 
