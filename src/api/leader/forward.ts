@@ -1,6 +1,6 @@
 // Forwards a request to the leader instead of redirecting it. Most HTTP clients drop their token when they follow a redirect to another host,
 // and the leader would respond with a final 401. The leader checks the token again, and audits the request.
-import type { IncomingMessage, ServerResponse } from 'node:http';
+import type { ServerResponse } from 'node:http';
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import { BATCH_TYPE, FOLLOWS_REDIRECTS } from '../../contract/index.ts';
 import { LoggerError } from '../../errors.ts';
@@ -43,31 +43,43 @@ function isFormerClient({ headers, raw, method, routeOptions }: FastifyRequest):
   return !isAppend(method, routeOptions.url) || headers['content-type'] === BATCH_TYPE;
 }
 
-const keptBodies = new WeakMap<IncomingMessage, Buffer>();
-
-/** Copies a body that its handler is about to use up, if the request may yet have to go to a successor. */
-export function keepForSuccessor(request: FastifyRequest, body: Buffer, { service }: ApiContext): Buffer {
-  if (!service.cluster.staysLeader && wantsForwarding(request))
-    keptBodies.set(request.raw, Buffer.from(body));
-  return body;
-}
-
 /** Sends the leader's response to the client. Rejects only before a response has begun. */
 export async function forwardToLeader(
   request: FastifyRequest,
   reply: FastifyReply,
   context: ApiContext,
 ): Promise<void> {
-  const { raw, method, url, headers, sample, routeOptions } = request;
-  const kept = keptBodies.get(raw);
+  const { raw, sample, routeOptions } = request;
   // The handler has consumed the body, so the client must send it again.
-  if (!kept && hasBody(raw) && (raw.readableDidRead || raw.readableEnded))
+  if (hasBody(raw) && (raw.readableDidRead || raw.readableEnded))
     throw new LoggerError('no-leader', 'the leader changed during the request: retry it');
   const limit = {
     bytes: routeOptions.config.bodyBytes ?? context.limits.bodyBytes,
     code: 'body-too-large',
   } as const;
   refuseDeclaredSize(raw, limit);
+  // The body is received here first, so a client that stalls holds nothing on the leader.
+  const ticket = hasBody(raw) ? context.service.admission.begin() : null;
+  const place = placeInLine(raw.socket);
+  try {
+    const body = ticket ? await receiveBody(raw, reply.raw, limit, ticket) : Buffer.alloc(0);
+    sample.bytes = body.length;
+    if (place.before !== null) await place.before;
+    await forwardBody(request, reply, body, context);
+  } finally {
+    place.leave();
+    ticket?.leave();
+  }
+}
+
+/** As `forwardToLeader`, for a caller that has the decoded body, and holds its ticket and its place in line. */
+export async function forwardBody(
+  request: FastifyRequest,
+  reply: FastifyReply,
+  body: Buffer,
+  context: ApiContext,
+): Promise<void> {
+  const { raw, method, url, headers, sample, routeOptions } = request;
   const leaving = new AbortController();
   if (reply.raw.closed) leaving.abort();
   // To abort creates an error with a stack trace, and after a whole response nothing is left to end.
@@ -78,30 +90,18 @@ export async function forwardToLeader(
     ...(asksForForwarding(request) ? [AbortSignal.timeout(2 * context.bounds.leaderWaitMs)] : []),
   ];
   const left = ends.length === 0 ? leaving.signal : AbortSignal.any([leaving.signal, ...ends]);
-  // The body is received here first, so a client that stalls holds nothing on the leader.
-  const ticket = hasBody(raw) ? context.service.admission.begin() : null;
-  const place = placeInLine(raw.socket);
-  try {
-    if (kept) ticket?.resize(kept.length);
-    const body = kept ?? (ticket ? await receiveBody(raw, reply.raw, limit, ticket) : Buffer.alloc(0));
-    sample.bytes = body.length;
-    if (place.before !== null) await place.before;
-    sample.code = 'forwarded';
-    const forwarded = {
-      method,
-      url,
-      headers,
-      body,
-      address: clientAddressOf(raw),
-      isAppend: isAppend(method, routeOptions.url),
-      halfClosed: READS.includes(method) ? halfCloseOf(reply.raw) : undefined,
-    };
-    const isIdempotent = forwarded.isAppend && 'producer-id' in headers;
-    respond(reply, await deliver({ request: forwarded, isIdempotent, left }, context));
-  } finally {
-    place.leave();
-    ticket?.leave();
-  }
+  sample.code = 'forwarded';
+  const forwarded = {
+    method,
+    url,
+    headers,
+    body,
+    address: clientAddressOf(raw),
+    isAppend: isAppend(method, routeOptions.url),
+    halfClosed: READS.includes(method) ? halfCloseOf(reply.raw) : undefined,
+  };
+  const isIdempotent = forwarded.isAppend && 'producer-id' in headers;
+  respond(reply, await deliver({ request: forwarded, isIdempotent, left }, context));
 }
 
 /** A client that closes its connection in an orderly way looks like one that has only finished sending. */

@@ -1,6 +1,5 @@
 // Appends, step by step: leader check, header fields, admission, body, records, commit, answer.
 
-import type { Socket } from 'node:net';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { hasCreateTime, judgeOffered, keyedRecordsOf } from '../../batch/index.ts';
 import {
@@ -15,19 +14,12 @@ import {
 } from '../../contract/index.ts';
 import { LoggerError } from '../../errors.ts';
 import { free } from '../../lib/buffers.ts';
-import type {
-  AppendTicket,
-  ArrivingTicket,
-  LoggerService,
-  OfferedBatch,
-  PartitionLog,
-  ServedTopic,
-} from '../../service/index.ts';
+import type { AppendTicket, OfferedBatch, PartitionLog, ServedTopic } from '../../service/index.ts';
 import type { ApiLimits } from '../bounds.ts';
 import { placeInLine } from '../connections/line.ts';
-import type { ApiContext, Sample } from '../context.ts';
+import type { ApiContext } from '../context.ts';
 import { isSequenceTaken } from '../ingest/store.ts';
-import { keepForSuccessor, wantsForwarding } from '../leader/forward.ts';
+import { forwardBody, wantsForwarding } from '../leader/forward.ts';
 import { awaitElection, isLeaderKnown, refuseUnlessLeading } from '../leader/redirect.ts';
 import { json, type Operation } from '../openapi.ts';
 import { CODING_PARAMETER, PRODUCER_ERRORS, PRODUCER_PARAMETERS } from '../request/append-fields.ts';
@@ -57,7 +49,7 @@ async function append(
   request: FastifyRequest,
   reply: FastifyReply,
   context: ApiContext,
-): Promise<AppendResult> {
+): Promise<AppendResult | FastifyReply> {
   const { service, limits } = context;
   // The condition saves an `await` in the usual case.
   if (!isLeaderKnown(service)) await awaitElection(service, isFromLibrary(request));
@@ -69,18 +61,7 @@ async function append(
   const index = named ?? 0;
   const served = await topicToWrite((request.params as { readonly topic?: string }).topic, service);
   const topic = served.partitions[index] ?? (await partitionIn(served, index, service));
-  return admit(
-    service,
-    { topic, guessedIn: named === undefined ? served : null },
-    request.raw.socket,
-    request.sample,
-    (ticket) =>
-      receiveBody(request.raw, reply.raw, limitOf(type, limits), ticket).then((body) =>
-        prepare(type, keepForSuccessor(request, body, context), request, ticket, context).catch((error) => {
-          throw type === NDJSON || type === JSON_TYPE ? namingLines(error, request.url) : error;
-        }),
-      ),
-  );
+  return admit(request, reply, context, { type, topic, guessedIn: named === undefined ? served : null });
 }
 
 /** The client library sends binary batches, follows redirects, and retries safely. */
@@ -99,6 +80,7 @@ function namingLines(error: unknown, url: string): unknown {
 }
 
 interface Target {
+  readonly type: AppendType;
   readonly topic: PartitionLog;
   /** The whole topic, if the request names no partition. */
   readonly guessedIn: ServedTopic | null;
@@ -112,33 +94,44 @@ function refuseGuessedKeys({ topic, guessedIn }: Target, batch: OfferedBatch): v
     if (key !== null) throw partitionRequired(guessedIn, 'an append with a key');
 }
 
-/** Holds a ticket while `receive` runs and until the commit. Appends of one connection reach the log in their order. */
+/** Holds a ticket while the body arrives and until the commit. Appends of one connection reach the log in their order. */
 async function admit(
-  service: LoggerService,
+  request: FastifyRequest,
+  reply: FastifyReply,
+  context: ApiContext,
   target: Target,
-  socket: Socket,
-  sample: Sample,
-  receive: (ticket: ArrivingTicket) => Promise<OfferedBatch>,
-): Promise<AppendResult> {
+): Promise<AppendResult | FastifyReply> {
+  const { service } = context;
   const ticket = service.admission.begin();
-  const place = placeInLine(socket);
+  const place = placeInLine(request.raw.socket);
+  // An append that may have to be forwarded to a successor keeps a copy of its body, and its place in line.
+  let kept: Buffer | null = null;
   try {
-    const batch = await receive(ticket);
+    const receiving = receiveBody(request.raw, reply.raw, limitOf(target.type, context.limits), ticket);
+    const batch = await receiving.then((body) => {
+      if (!service.cluster.staysLeader && wantsForwarding(request)) kept = Buffer.from(body);
+      return prepare(target.type, body, request, ticket, context).catch((error) => {
+        throw target.type === NDJSON || target.type === JSON_TYPE ? namingLines(error, request.url) : error;
+      });
+    });
     if (place.before !== null) await place.before;
     refuseGuessedKeys(target, batch);
     const committed = target.topic.appendBatch(batch);
-    place.leave();
+    if (kept === null) place.leave();
     const { offset, count, epoch } = await committed;
-    sample.code = 'ok';
+    request.sample.code = 'ok';
     return { offset, count, epoch };
   } catch (error) {
-    // Leadership ended before the records were stored. Wait for the new leader, so that the answer is a redirect to it.
-    if (error instanceof LoggerError && error.code === 'not-leader') await service.cluster.leaderKnown();
-    throw error;
+    if (!(error instanceof LoggerError) || error.code !== 'not-leader') throw error;
+    // Leadership ended before the records were stored. Wait for the new leader, so that the append can go there.
+    await service.cluster.leaderKnown();
+    if (kept === null) throw error;
+    await forwardBody(request, reply, kept, context);
   } finally {
     place.leave();
     ticket.leave();
   }
+  return reply;
 }
 
 /** Refuses what the header fields alone show to be wrong. Returns the media type of the body. */

@@ -270,18 +270,21 @@ for (const [what, body] of [
     assert.deepEqual(await former.logger.values(), []);
   });
 
-test('an append whose body arrives after the end of the leadership is forwarded', async (t) => {
+test('an append whose body arrives after the end of the leadership is forwarded before the next one', async (t) => {
   const [former, successor] = [await audited(t), await audited(t)];
   const client = new RawClient(former.port);
-  client.write(
-    `POST /api/v1/log HTTP/1.1\r\nHost: a\r\nAuthorization: Bearer ${TOKEN}\r\nExpect: 100-continue\r\nConnection: close\r\nContent-Length: 1\r\n\r\n`,
-  );
+  const head = (more: string): string =>
+    `POST /api/v1/log HTTP/1.1\r\nHost: a\r\nAuthorization: Bearer ${TOKEN}\r\n${more}\r\nContent-Length: 1\r\n\r\n`;
+  client.write(head('Expect: 100-continue'));
   await until('the body is expected', () => client.text.includes('100 Continue'));
   former.logger.follow({ id: 'successor', api: successor.url });
-  client.write('a');
+  client.write(`a${head('Connection: close')}b`);
   await client.closed();
-  assert.equal(client.answers[1].status, 200);
-  assert.deepEqual(await successor.logger.values(), ['a']);
+  assert.deepEqual(
+    client.answers.map(({ status }) => status),
+    [100, 200, 200],
+  );
+  assert.deepEqual(await successor.logger.values(), ['a', 'b']);
 });
 
 test('a logger that loses its leadership while the body of a command arrives asks for a retry', async (t) => {
