@@ -110,7 +110,8 @@ async function admit(
     const receiving = receiveBody(request.raw, reply.raw, limitOf(target.type, context.limits), ticket);
     const batch = await receiving.then((body) => {
       if (!service.cluster.staysLeader && wantsForwarding(request)) kept = Buffer.from(body);
-      return prepare(target.type, body, request, ticket, context).catch((error) => {
+      const resize = (bytes: number): void => ticket.resize(Math.max(bytes, kept?.length ?? 0));
+      return prepare(target.type, body, request, { resize }, context).catch((error) => {
         throw target.type === NDJSON || target.type === JSON_TYPE ? namingLines(error, request.url) : error;
       });
     });
@@ -161,7 +162,7 @@ async function prepare(
   type: AppendType,
   body: Buffer,
   { headers, sample }: Pick<FastifyRequest, 'headers' | 'sample'>,
-  ticket: AppendTicket,
+  ticket: Pick<AppendTicket, 'resize'>,
   { limits, bounds }: ApiContext,
 ): Promise<OfferedBatch> {
   const recordLimits = { recordBytes: limits.recordBytes, maxRecords: bounds.maxRecordsPerAppend };
