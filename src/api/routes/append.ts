@@ -107,13 +107,22 @@ async function admit(
   // An append that may have to be forwarded to a successor keeps a copy of its body, and its place in line.
   let kept: Buffer | null = null;
   try {
-    const receiving = receiveBody(request.raw, reply.raw, limitOf(target.type, context.limits), ticket);
-    const batch = await receiving.then((body) => {
-      if (!service.cluster.staysLeader && wantsForwarding(request)) kept = Buffer.from(body);
-      const resize = (bytes: number): void => ticket.resize(Math.max(bytes, kept?.length ?? 0));
-      return prepare(target.type, body, request, { resize }, context).catch((error) => {
+    const batch = await receiveBody(
+      request.raw,
+      reply.raw,
+      limitOf(target.type, context.limits),
+      ticket,
+    ).then(async (body) => {
+      const mayForward = wantsForwarding(request);
+      const resize = (bytes: number): void => ticket.resize(Math.max(bytes, mayForward ? body.length : 0));
+      const prepared = await prepare(target.type, body, request, { resize }, context).catch((error) => {
         throw target.type === NDJSON || target.type === JSON_TYPE ? namingLines(error, request.url) : error;
       });
+      // Only now, because a transfer may begin while a large body is parsed.
+      if (mayForward && place.before !== null) await place.before;
+      if (mayForward && !service.cluster.staysLeader) kept = Buffer.from(body);
+      if (prepared.bytes !== body) free(body);
+      return prepared;
     });
     if (place.before !== null) await place.before;
     refuseGuessedKeys(target, batch);
@@ -157,7 +166,7 @@ function limitOf(type: AppendType, { bodyBytes, recordBytes }: ApiLimits): BodyL
     : { bytes: bodyBytes, code: 'body-too-large' };
 }
 
-/** Checks the body. Unless it is a batch, it becomes one here and is not kept while that waits for its commit. */
+/** Checks the body. Unless it is a batch, it becomes one here. */
 async function prepare(
   type: AppendType,
   body: Buffer,
@@ -176,7 +185,6 @@ async function prepare(
   const { bytes, count } = await (type === NDJSON || type === JSON_TYPE
     ? batchOfElements(type, body, recordLimits, producer)
     : batchOfRaw(body, recordLimits, producer));
-  free(body);
   sample.records = count;
   requireSequences(producer, count);
   // Very short records take more room in a batch than in JSON. A body within the limit always fits an empty queue.

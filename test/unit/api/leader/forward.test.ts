@@ -270,6 +270,21 @@ for (const [what, body] of [
     assert.deepEqual(await former.logger.values(), []);
   });
 
+test('an append is forwarded if the transfer begins while its body is parsed', async (t) => {
+  const [former, successor] = [await audited(t), await audited(t)];
+  const { admission } = former.service;
+  const begin = admission.begin.bind(admission);
+  admission.begin = () => {
+    const ticket = begin();
+    // A body of several records resizes its ticket once it is parsed.
+    ticket.resize = () => former.logger.follow({ id: 'successor', api: successor.url });
+    return ticket;
+  };
+  const answer = await post(former, '["a","b"]', { ...headers, 'content-type': 'application/json' });
+  assert.equal(answer.status, 200);
+  assert.deepEqual(await successor.logger.values(), ['a', 'b']);
+});
+
 test('an append whose body arrives after the end of the leadership is forwarded before the next one', async (t) => {
   const [former, successor] = [await audited(t), await audited(t)];
   const client = new RawClient(former.port);
