@@ -27,12 +27,6 @@ const FAULTS: Faults = {
     '',
     safety,
   ],
-  'a claim of the same epoch in the register replaces a stored promise': [
-    'src/replica/promise.ts',
-    'winner.epoch > promised.epoch',
-    'winner.epoch >= promised.epoch',
-    safety,
-  ],
   'a leader starts before what it adopts is on its disk': [
     LEADERSHIP,
     's.log.changing || comparePositions(durablePosition(s), from.position) !== 0',

@@ -637,13 +637,13 @@ const storedInAdvance: Schedule = async (cluster) => {
   await cluster.runFor(500);
   leader.storage.slow.stateMs = 200;
   leader.driver?.transfer(target.id).catch(() => undefined);
-  await until(cluster, 'the stored claim', () => (voter.driver?.state.durable.promisedEpoch ?? 0) > epoch);
+  await until(cluster, 'the stored claim', () => (target.driver?.state.durable.promisedEpoch ?? 0) > epoch);
   cluster.burst(leader, 3);
   await until(cluster, 'three more records', () => cluster.checker.ackedEnd >= 8);
-  if (voter.driver?.state.promised?.epoch !== epoch)
+  if (target.driver?.state.promised?.epoch !== epoch)
     throw new Violation('the claim has taken effect too early');
   leader.storage.slow.stateMs = 0;
-  const victims = [voter, ...[leader, target].filter(() => cluster.world.random.chance(0.5))];
+  const victims = [target, ...[leader, voter].filter(() => cluster.world.random.chance(0.5))];
   for (const victim of victims) victim.crash(false);
   for (const victim of victims) cluster.start(victim);
   await cluster.runFor(3000);

@@ -68,23 +68,28 @@ test('rule 2: a leader accepts no records before its own promise is on disk', ()
 
 test('rule 2: a claim that was stored in advance does not count while another write replaces it', () => {
   const story = Story.begin(['a', 'b', 'c'], 'a', 'x1');
-  const backup = story.register;
-  const claim = { epoch: 9, incarnation: 'winner' };
-  const value = backup.value!;
-  const won = { ...value, epoch: 9, leader: { ...value.leader, id: 'c', incarnation: 'winner' } };
-  const tell = (snapshot: RegisterSnapshot) => story.event('b', { type: 'register', snapshot, token: null });
-  tell({ ...backup, index: backup.index + 1, value: won });
-  assert.equal(story.disks.get('b')!.state.promisedIncarnation, 'winner');
+  // The target does not learn that the leader has drained, so it asks for no promise.
+  story.tamper = (message) =>
+    message.type === 'drained' ? { ...message, claim: { epoch: 1, incarnation: 'void' } } : message;
+  story.event('a', { type: 'transfer', to: 'c' });
+  const claim = story.state('c').candidate!.claim!;
+  const stored = () => story.disks.get('a')!.state.promisedIncarnation;
+  assert.equal(stored(), claim.incarnation);
   // After a restore of Consul, another claim wins the same epoch.
-  story.hold('b', 'state-stored');
-  const rival = { ...won, leader: { ...won.leader, incarnation: 'rival' } };
-  tell({ ...backup, index: backup.index + 2, value: rival });
-  askPromise(story, 'b', 'c', claim);
-  assert.equal(story.disks.get('b')!.state.promisedIncarnation, 'rival');
-  assert.ok(!story.sent.includes('b promised c'));
-  story.release('b');
-  assert.ok(story.sent.includes('b promised c'));
-  assert.equal(story.disks.get('b')!.state.promisedIncarnation, 'winner');
+  story.hold('a', 'state-stored');
+  const { value, index } = story.register;
+  const rival = { ...value!, leader: { ...value!.leader, incarnation: 'rival' } };
+  story.event('a', {
+    type: 'register',
+    snapshot: { value: rival, index: index + 1, session: null },
+    token: null,
+  });
+  askPromise(story, 'a', 'c', claim);
+  assert.notEqual(stored(), claim.incarnation);
+  assert.ok(!story.sent.includes('a promised c'));
+  story.release('a');
+  assert.ok(story.sent.includes('a promised c'));
+  assert.equal(stored(), claim.incarnation);
 });
 
 test('rule 2: a claim of the same epoch in the register never replaces a promise', () => {

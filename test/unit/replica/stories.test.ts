@@ -309,12 +309,12 @@ test('a transfer: the target takes the register, the former leader drains, and f
   expect(story, HANDED_OVER);
 });
 
-test('a transfer: the leader commits records while all store the claim of the target, and the promises need no write', () => {
+test('a transfer: the leader commits records while both sides store the claim, and their promises need no write', () => {
   const story = Story.begin(['a', 'b', 'c'], 'a', 'x1');
   story.hold('a', 'state-stored');
   story.event('a', { type: 'transfer', to: 'c' });
   story.pass(20);
-  for (const id of ['a', 'b', 'c']) {
+  for (const id of ['a', 'c']) {
     assert.equal(story.disks.get(id)!.state.promisedEpoch, 3, id);
     assert.equal(story.state(id).promised?.epoch, 2, id);
   }
@@ -349,18 +349,15 @@ test('a claim that has not won the register is not stored, so a restart does not
   assert.deepEqual(story.state('a').role, { kind: 'leading', epoch: 2 });
 });
 
-test('the claim of a winner that is lost leaves the disk again', () => {
+test('a voter that restarts as the winner dies does not end a leadership that has not heard of it', () => {
   const story = Story.begin(['a', 'b', 'c'], 'a', 'x1');
   story.deaf.add('a');
   story.deaf.add('b');
   story.nextWrite = 'answered late';
   story.event('a', { type: 'transfer', to: 'b' });
-  assert.equal(story.disks.get('c')!.state.promisedEpoch, 3);
+  assert.equal(story.state('c').leader?.claim.epoch, 3);
   story.writesLost = true;
-  story.crash('b');
-  story.pass(20);
-  assert.equal(story.disks.get('c')!.state.promisedEpoch, 2);
-  story.crash('c');
+  story.crash('c', 'b');
   story.start('c');
   story.pass(10_000);
   assert.deepEqual(story.state('a').role, { kind: 'leading', epoch: 2 });
