@@ -1,5 +1,14 @@
 // Records and batches, as clients, the log and its readers exchange them.
 
+declare const space: unique symbol;
+/**
+ * A position in the whole log, which holds all topics and the commands. It cannot be passed as a TopicOffset, nor the reverse.
+ * A plain number fits both, so neither needs a cast; but arithmetic gives a plain number, so declare the type of its result.
+ */
+export type LogOffset = number & { readonly [space]?: 'log' };
+/** A position in one partition of a topic: the number of its records before that position. Clients see only these. */
+export type TopicOffset = number & { readonly [space]?: 'topic' };
+
 /**
  * Identifies a batch for exactly-once appends. A producer's batch has the sequences `sequence` to `sequence + count -
  * 1`.

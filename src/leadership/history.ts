@@ -15,7 +15,15 @@ import {
   time,
   whole,
 } from '../lib/shapes.ts';
-import type { EpochEntry, Log } from '../log/index.ts';
+import type { EpochEntry } from '../replica/index.ts';
+
+/** What the history reads of the log. */
+interface EpochLog {
+  readonly epochs: readonly EpochEntry[];
+  readonly first: number;
+  readonly end: number;
+  read(offset: number, limits: { maxBytes: number; below: number }): Promise<Buffer[]>;
+}
 
 /** Number of epochs that are kept and returned: the last ones. */
 const MAX_EPOCHS = 100;
@@ -54,7 +62,7 @@ const isBetter = (one: Leadership, other: Leadership): boolean =>
   detail(one) === detail(other) ? one.time < other.time : detail(one) > detail(other);
 
 export class LeadershipHistory {
-  readonly #log: Pick<Log, 'epochs' | 'first' | 'end' | 'read'>;
+  readonly #log: EpochLog;
   readonly #known = new Map<number, Leadership>();
   /** Grows whenever a leadership is added or completed. */
   #version = 0;
@@ -64,7 +72,7 @@ export class LeadershipHistory {
   readonly #path: string;
   #savedVersion = 0;
 
-  constructor(log: Pick<Log, 'epochs' | 'first' | 'end' | 'read'>, directory: string) {
+  constructor(log: EpochLog, directory: string) {
     this.#log = log;
     this.#path = `${directory}/${FILE}`;
   }

@@ -3,23 +3,15 @@
 // compressed, once, then stored, replicated and served unchanged. Only the base offset, the epoch and the leader's time
 // are written later.
 
-import type { ProducerStamp } from '../batch/index.ts';
+import type { LogOffset, ProducerStamp, TopicOffset } from '../batch/index.ts';
 import type { GroupTable } from '../groups/index.ts';
 import type { DurableState, EpochEntry, Position } from '../replica/index.ts';
 import type { OffsetSpan, PlacedBucketState } from './format/bucket-state.ts';
 import type { Tombstones } from './format/pack-commands.ts';
 import type { TopicSettings } from './format/topic-settings.ts';
 
+export type { LogOffset, TopicOffset } from '../batch/index.ts';
 export type { DurableState, EpochEntry, Member, MembersVersion, Position } from '../replica/index.ts';
-
-declare const space: unique symbol;
-/**
- * A position in the whole log, which holds all topics and the commands. It cannot be passed as a TopicOffset, nor the reverse.
- * A plain number fits both, so neither needs a cast; but arithmetic gives a plain number, so declare the type of its result.
- */
-export type LogOffset = number & { readonly [space]?: 'log' };
-/** A position in one partition of a topic: the number of its records before that position. Clients see only these. */
-export type TopicOffset = number & { readonly [space]?: 'topic' };
 
 export interface ReadLimits {
   readonly maxBytes: number;
