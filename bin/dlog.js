@@ -34,7 +34,8 @@ function takeProgram() {
 
 /** @param {string} program */
 function mainFile(program) {
-  const files = [`../src/${program}/main.ts`, `../dist/${program}/main.js`];
+  const folder = program === 'stack' ? 'tools/local-cluster' : program;
+  const files = [`../src/${folder}/main.ts`, `../dist/${program}/main.js`];
   return (
     files.map((file) => new URL(file, import.meta.url)).find((file) => existsSync(file)) ??
     fail(

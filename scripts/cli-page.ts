@@ -2,7 +2,7 @@
 import { defineCommands } from '../src/cli/command-line.ts';
 import type { Parent } from '../src/cli/definition.ts';
 import { EXIT_CODES, HINTS } from '../src/cli/failures.ts';
-import { ERRORS } from '../src/errors.ts';
+import { ERRORS } from '../src/common/errors.ts';
 
 /** The groups of `dlog --help`, each with its commands. */
 function commandRows({ commands }: Parent): string {

@@ -1,7 +1,7 @@
 // A test that the type checker runs: `npm run check` fails as soon as one of the marked lines compiles.
-import type { PartitionPlace, SharedLog } from '../src/log/index.ts';
-import type { PartitionLog } from '../src/service/index.ts';
-import type { ReplicatedLog } from '../src/service/replicated-log.ts';
+import type { PartitionPlace, SharedLog } from '../src/storage/log/index.ts';
+import type { PartitionLog } from '../src/storage/operations/index.ts';
+import type { ReplicatedLog } from '../src/storage/operations/replicated-log.ts';
 
 declare const log: SharedLog;
 declare const replicated: ReplicatedLog;

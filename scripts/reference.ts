@@ -2,10 +2,9 @@
 
 import { readFileSync, writeFileSync } from 'node:fs';
 import type { Registry } from 'prom-client';
-import { createSenderMetrics } from '../src/alerts/metrics.ts';
-import type { CleanerFigures } from '../src/cleaner/index.ts';
-import { loggerSettings, producerSettings, type Setting } from '../src/config.ts';
-import { createInstruments } from '../src/lib/metrics.ts';
+import { loggerSettings, producerSettings, type Setting } from '../src/common/config.ts';
+import { createInstruments } from '../src/common/lib/metrics.ts';
+import { Arbiters } from '../src/common/memory/arbiter.ts';
 import { createBucketGauges } from '../src/logger/bucket.ts';
 import { bucketMeter } from '../src/logger/metrics/bucket-meter.ts';
 import { budgetMetrics, cleaningMetrics } from '../src/logger/metrics/cleaning.ts';
@@ -14,10 +13,11 @@ import { createMetrics } from '../src/logger/metrics/metrics.ts';
 import { watchStalls } from '../src/logger/metrics/stalls.ts';
 import { scrubMetrics } from '../src/logger/scrub/index.ts';
 import { searchGauges } from '../src/logger/search.ts';
-import { Arbiters } from '../src/memory/arbiter.ts';
+import { createSenderMetrics } from '../src/pod-logs/alerts/metrics.ts';
+import type { Searches } from '../src/pod-logs/search/index.ts';
+import { createMetrics as createCollectorMetrics } from '../src/pod-logs/shipping/metrics.ts';
 import { createProducerMetrics } from '../src/producer/metrics.ts';
-import type { Searches } from '../src/search/index.ts';
-import { createMetrics as createCollectorMetrics } from '../src/shipping/metrics.ts';
+import type { CleanerFigures } from '../src/storage/cleaner/index.ts';
 import { renderCli } from './cli-page.ts';
 import { withLayers } from './layers-table.ts';
 import { withTiers } from './tiers.ts';

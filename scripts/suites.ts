@@ -1,7 +1,7 @@
 // The table of test suites. scripts/test.ts runs one, and package.json has a script for each. scripts/tiers.ts makes the steps of
 // .ci/run, the jobs of GitHub's workflows and the table in docs/internals/testing.md from it.
 import { globSync } from 'node:fs';
-import { bufferOptions } from '../src/engine.ts';
+import { bufferOptions } from '../src/common/engine.ts';
 import type { Tool } from './tools/installed.ts';
 
 /** Each tier includes the ones before it. */
@@ -66,19 +66,19 @@ const SLOW_UNITS = [
   'test/unit/{bench,faults}/**/*.test.ts',
   'test/unit/scripts/tools/*.test.ts',
   'test/unit/scripts/attempts.test.ts',
-  'test/unit/bucket/s3-store.test.ts',
-  'test/unit/{api/loki,cli}/pod-logs.test.ts',
-  'test/unit/api/{search-source,search-incident,ways-in,request/access,loki/queries,loki/tail}.test.ts',
-  'test/unit/cleaner/{size-expiry,merger}.test.ts',
+  'test/unit/storage/bucket/s3-store.test.ts',
+  'test/unit/{interfaces/http/loki,cli}/pod-logs.test.ts',
+  'test/unit/interfaces/http/{search-source,search-incident,ways-in,request/access,loki/queries,loki/tail}.test.ts',
+  'test/unit/storage/cleaner/{size-expiry,merger}.test.ts',
   'test/unit/cli/{commands,kube/kube-loggers}.test.ts',
-  'test/unit/search/costly.test.ts',
-  'test/unit/log/{log-model,recovery/tail}.test.ts',
-  'test/unit/peers/heartbeats.test.ts',
-  'test/unit/verify/verify.test.ts',
+  'test/unit/pod-logs/search/costly.test.ts',
+  'test/unit/storage/log/{log-model,recovery/tail}.test.ts',
+  'test/unit/consensus/peers/heartbeats.test.ts',
+  'test/unit/tools/verify/verify.test.ts',
 ];
 
 /** They compare searches with a naive scan. `npm test` runs their first cases, and `npm run test:rest` all. */
-export const SEARCH_MODELS = 'test/unit/search/{columns,engine,logql}.test.ts';
+export const SEARCH_MODELS = 'test/unit/pod-logs/search/{columns,engine,logql}.test.ts';
 
 /** The files that a suite runs with these flags of scripts/test.ts. */
 export function filesOf({ files, without = [], short }: Suite, flags: readonly string[] = []): string[] {

@@ -6,12 +6,13 @@ import { join, relative } from 'node:path';
 import { pathToFileURL } from 'node:url';
 
 /** The folders whose files share a process. */
-const SHARED = /^test\/(unit\/[^/]+|unit|integration\/[^/]+|chart|compat)(?=\/)/;
+const SHARED =
+  /^test\/(unit\/((tools|interfaces|pod-logs|storage|consensus|common)\/)?[^/]+|unit|integration\/[^/]+|chart|compat)(?=\/)/;
 
 const ALONE = [
   // These measure the memory of their process.
-  'test/unit/api/request/body.test.ts',
-  'test/unit/log/tables/producers.test.ts',
+  'test/unit/interfaces/http/request/body.test.ts',
+  'test/unit/storage/log/tables/producers.test.ts',
   // With this, its folder would run long after all others have ended.
   'test/compat/degraded.test.ts',
 ];
@@ -23,9 +24,9 @@ const ALONE = [
 const LONGEST = [
   'test/integration/replication',
   'test/integration/logger',
-  'test/unit/api',
+  'test/unit/interfaces/http',
   'test/simulation/simulation.test.ts',
-  'test/unit/peers',
+  'test/unit/consensus/peers',
   'test/chart',
   'test/integration/stack',
   'test/unit/cli',
@@ -34,23 +35,23 @@ const LONGEST = [
   'test/compat',
   'test/fuzz/fuzz.test.ts',
   'test/integration/bucket',
-  'test/unit/search',
+  'test/unit/pod-logs/search',
   'test/integration/upgrade',
   'test/integration/kafka',
-  'test/unit/log',
+  'test/unit/storage/log',
   'test/integration/consul',
   'test/simulation/bucket.test.ts',
   'test/integration/client',
   'test/unit/client',
   'test/simulation/crash-steps.test.ts',
   'test/integration/verify',
-  'test/unit/bucket',
-  'test/unit/verify',
+  'test/unit/storage/bucket',
+  'test/unit/tools/verify',
   'test/integration/cli',
-  'test/unit/cleaner',
-  'test/unit/kafka',
+  'test/unit/storage/cleaner',
+  'test/unit/interfaces/kafka',
   'test/unit/leadership',
-  'test/unit/consul',
+  'test/unit/consensus/consul',
   'test/unit/bench',
 ];
 

@@ -1,5 +1,5 @@
 // The rows of the dashboard. After a change, run `npm run render`, and look at the result with `npm run dashboard`.
-import { LOOP_PROBE_MS } from '../../src/lib/metrics.ts';
+import { LOOP_PROBE_MS } from '../../src/common/lib/metrics.ts';
 import type { LogsRow, Query, Row } from './grafana.ts';
 import { leadership, overview } from './leadership.ts';
 import {

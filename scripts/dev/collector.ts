@@ -4,5 +4,5 @@ import { basename, dirname } from 'node:path';
 
 const program = basename(dirname(process.argv[1] ?? ''));
 process.env.DEV_SOURCES_URL ??= 'http://distributed-logger-gateway:8090';
-process.argv.splice(2, 0, `src/${program}/main.ts`);
+process.argv.splice(2, 0, `src/pod-logs/${program === 'events' ? 'watcher' : program}/main.ts`);
 await import('./supervisor.ts');

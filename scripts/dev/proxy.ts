@@ -9,7 +9,7 @@ import { type Duplex, pipeline } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 // The image's copy, which no edit changes.
-import { crossSiteProblem, headProblem } from '../../src/api/request/head.ts';
+import { crossSiteProblem, headProblem } from '../../src/interfaces/http/request/head.ts';
 
 /** Null if requests should stay without a token. */
 export type TokenSource = () => string | null;

@@ -82,7 +82,7 @@ export function writeSources(directory: string, files: Files): string[] {
     writeFileSync(join(directory, path), content, 'base64');
   }
   // A logger bundles the web UI again after an edit.
-  return changed.filter((path) => !path.startsWith('page/'));
+  return changed.filter((path) => !path.startsWith('interfaces/web/'));
 }
 
 const listFiles = (directory: string): string[] =>

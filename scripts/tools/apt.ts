@@ -4,9 +4,9 @@ import { existsSync, readFileSync } from 'node:fs';
 import { copyFile, mkdir, readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { parseEnv } from 'node:util';
-import { messageOf } from '../../src/errors.ts';
-import { temporaryApt } from '../../src/stack/tools/debian.ts';
-import { run, type Source } from '../../src/stack/tools/tool.ts';
+import { messageOf } from '../../src/common/errors.ts';
+import { temporaryApt } from '../../src/tools/local-cluster/tools/debian.ts';
+import { run, type Source } from '../../src/tools/local-cluster/tools/tool.ts';
 
 const OS_RELEASE = '/etc/os-release';
 const { VERSION_CODENAME = process.platform } = parseEnv(

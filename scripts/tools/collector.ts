@@ -2,7 +2,7 @@
 // It takes minutes the first time; `node scripts/tools/collector.ts` does it ahead of the tests.
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { cached } from '../../src/stack/tools/tool.ts';
+import { cached } from '../../src/tools/local-cluster/tools/tool.ts';
 import { runGo } from './go.ts';
 import { hashOf } from './kafka.ts';
 

@@ -1,7 +1,7 @@
 // Programs from conda-forge. They are installed with rattler, conda's own library, which comes from PyPI, so that no conda is needed.
 import { copyFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { run, type Source } from '../../src/stack/tools/tool.ts';
+import { run, type Source } from '../../src/tools/local-cluster/tools/tool.ts';
 import { findPython } from './kafka.ts';
 
 const RATTLER = 'py-rattler==0.30.2';

@@ -1,7 +1,7 @@
 // Spark and DuckDB, for test/engines.
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { cached, run } from '../../src/stack/tools/tool.ts';
+import { cached, run } from '../../src/tools/local-cluster/tools/tool.ts';
 import { type Artifact, jarsOf, packagesOf, pip } from './kafka.ts';
 
 const SPARK_VERSION = '4.3.0';

@@ -1,7 +1,7 @@
 // Downloads Go modules, whose content Go verifies with its checksum database. Modules that are read as data are also
 // compared with a checksum written down here.
 import { tmpdir } from 'node:os';
-import { findTool, run, type Tool, ToolMissing } from '../../src/stack/tools/tool.ts';
+import { findTool, run, type Tool, ToolMissing } from '../../src/tools/local-cluster/tools/tool.ts';
 
 export interface GoModule {
   readonly path: string;

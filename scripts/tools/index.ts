@@ -1,5 +1,5 @@
-export { CONSUL_VERSION, type ConsulVersion } from '../../src/stack/tools/consul.ts';
-export { run } from '../../src/stack/tools/tool.ts';
+export { CONSUL_VERSION, type ConsulVersion } from '../../src/tools/local-cluster/tools/consul.ts';
+export { run } from '../../src/tools/local-cluster/tools/tool.ts';
 export { buildCollector } from './collector.ts';
 export { goModule, runGo } from './go.ts';
 export {

@@ -2,12 +2,12 @@
 import { createHash } from 'node:crypto';
 import { readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { cached, findTool, run, type Tool } from '../../src/stack/tools/tool.ts';
+import { cached, findTool, run, type Tool } from '../../src/tools/local-cluster/tools/tool.ts';
 import { DISTRIBUTION, unpackPackages } from './apt.ts';
 import { runGo } from './go.ts';
 
 const KAFKA_VERSION = '4.4.0';
-/** The release whose requests src/kafka implements. 4.4 adds ApiVersions 5 and DeleteGroups 3, which its clients do not insist on. */
+/** The release whose requests src/interfaces/kafka implements. 4.4 adds ApiVersions 5 and DeleteGroups 3, which its clients do not insist on. */
 const PROTOCOL_VERSION = '4.3.2';
 const SPRING_VERSION = '4.2.1';
 const KAFKA_PYTHON_VERSION = '3.0.13';

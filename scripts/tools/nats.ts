@@ -1,5 +1,5 @@
 // NATS, which `npm run bench -- WORK --peer nats` measures.
-import { cached, findTool, run } from '../../src/stack/tools/tool.ts';
+import { cached, findTool, run } from '../../src/tools/local-cluster/tools/tool.ts';
 import { runGo } from './go.ts';
 import { hashOf } from './kafka.ts';
 

@@ -4,7 +4,13 @@ import { createHash } from 'node:crypto';
 import { readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { unzipSync } from 'fflate';
-import { findTool, run, type Source, type Tool, ToolMissing } from '../../src/stack/tools/tool.ts';
+import {
+  findTool,
+  run,
+  type Source,
+  type Tool,
+  ToolMissing,
+} from '../../src/tools/local-cluster/tools/tool.ts';
 import { aptSource } from './apt.ts';
 import { condaSource } from './conda.ts';
 import { runGo } from './go.ts';

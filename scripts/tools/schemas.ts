@@ -4,7 +4,7 @@
 import { copyFile, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { parse } from 'yaml';
-import { cached } from '../../src/stack/tools/tool.ts';
+import { cached } from '../../src/tools/local-cluster/tools/tool.ts';
 import { type GoModule, goModule } from './go.ts';
 
 const kubernetes: GoModule = {

@@ -1,5 +1,5 @@
 // SeaweedFS, the S3 server of the tests.
-import { findTool } from '../../src/stack/tools/tool.ts';
+import { findTool } from '../../src/tools/local-cluster/tools/tool.ts';
 import { condaSource } from './conda.ts';
 
 export const findSeaweedfs = (): Promise<string> =>

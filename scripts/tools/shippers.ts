@@ -1,5 +1,5 @@
 // OpenTelemetry's SDKs and the clients of Loki's API, for test/shippers.
-import { cached, run } from '../../src/stack/tools/tool.ts';
+import { cached, run } from '../../src/tools/local-cluster/tools/tool.ts';
 import { hashOf, packagesOf } from './kafka.ts';
 
 const FOR_NODE = [

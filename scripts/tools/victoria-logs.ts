@@ -1,5 +1,5 @@
 // The programs that `npm run bench` compares the loggers and the collector with.
-import { findTool } from '../../src/stack/tools/tool.ts';
+import { findTool } from '../../src/tools/local-cluster/tools/tool.ts';
 import { runGo } from './go.ts';
 
 const VICTORIA_LOGS_VERSION = 'v1.52.2';

@@ -3,11 +3,11 @@
 
 import { readFileSync } from 'node:fs';
 import { CommanderError } from '@commander-js/extra-typings';
-import { loggerSettings } from '../config.ts';
-import { messageOf } from '../errors.ts';
-import { isBaseUrl } from '../lib/option-values.ts';
-import { TOPIC_NAME, withoutUserInfo } from '../lib/text.ts';
-import { VERSION } from '../version.ts';
+import { loggerSettings } from '../common/config.ts';
+import { messageOf } from '../common/errors.ts';
+import { isBaseUrl } from '../common/lib/option-values.ts';
+import { TOPIC_NAME, withoutUserInfo } from '../common/lib/text.ts';
+import { VERSION } from '../common/version.ts';
 import { commandsOf, defineCommands, nameOf } from './command-line.ts';
 import { AFTER_CONTEXT_ADVICE } from './commands/search.ts';
 import type { Behaviour, Invocation } from './context.ts';

@@ -1,7 +1,7 @@
 // The tree of dlog's commands. Each file of commands/ adds a family, with options, roles and actions. Commander parses the tree and
 // generates the help; the completion and scripts/cli-page.ts read it too.
 import { Command, Help } from '@commander-js/extra-typings';
-import { VERSION } from '../version.ts';
+import { VERSION } from '../common/version.ts';
 import { addBenchCommand } from './commands/bench.ts';
 import { addBucketCommands } from './commands/bucket.ts';
 import { addClusterCommands } from './commands/cluster.ts';

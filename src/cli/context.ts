@@ -1,8 +1,8 @@
 // What a command gets: the client, the parsed command line and the terminal.
 
 import type { ClientOptions, LogClient } from '../client/index.ts';
-import { deadlineSignal } from '../lib/deadline.ts';
-import type { AccessRole } from '../security/index.ts';
+import { deadlineSignal } from '../common/lib/deadline.ts';
+import type { AccessRole } from '../common/security/index.ts';
 import type { GlobalOptions } from './global-options.ts';
 import type { FoundRelease, KubeOptions } from './kube/index.ts';
 import type { ProgressTerminal } from './progress.ts';

@@ -6,7 +6,7 @@ import {
   Option,
   type OptionValues,
 } from '@commander-js/extra-typings';
-import { wholeNumber } from '../lib/option-values.ts';
+import { wholeNumber } from '../common/lib/option-values.ts';
 import type { Behaviour } from './context.ts';
 import { topic } from './option-values.ts';
 

@@ -1,7 +1,7 @@
 // How dlog fails: the codes of its own errors, the exit code and hint for every code, and the output for people and programs.
 // docs/reference/cli.md is generated from the tables.
 import { ClientError, type ClientErrorCode } from '../client/index.ts';
-import { messageOf, type Outcome } from '../errors.ts';
+import { messageOf, type Outcome } from '../common/errors.ts';
 import { jsonLine, line } from './output.ts';
 
 export type CliCode =

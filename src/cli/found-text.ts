@@ -1,8 +1,8 @@
 // How dlog search and dlog logs print a match: as a line for people, as it was written, as a row of JSON, or by the template of --format.
 import { styleText } from 'node:util';
 import type { FoundRecord } from '../client/index.ts';
-import { isRemoteTopic } from '../contract/rbac.ts';
-import type { Level } from '../contract/search.ts';
+import { isRemoteTopic } from '../common/contract/rbac.ts';
+import type { Level } from '../common/contract/search.ts';
 import {
   asDrawn,
   isPlainLine,
@@ -12,8 +12,8 @@ import {
   withErasures,
   withoutColours,
   writtenName,
-} from '../display/line.ts';
-import { oneLine, type TextOrBytes } from '../lib/text.ts';
+} from '../common/display/line.ts';
+import { oneLine, type TextOrBytes } from '../common/lib/text.ts';
 import { quantityText } from './numbers.ts';
 import { jsonLine } from './output.ts';
 import { type PrintOptions, printerOf, rowOf } from './record-text.ts';

@@ -1,6 +1,6 @@
 // The options that every command takes.
 import { type Command, Option } from '@commander-js/extra-typings';
-import { baseUrl, notEmpty } from '../lib/option-values.ts';
+import { baseUrl, notEmpty } from '../common/lib/option-values.ts';
 import { all, id, listOf, name, release, timeout } from './option-values.ts';
 
 export const DEFAULT_TIMEOUT_MS = 30_000;

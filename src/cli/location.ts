@@ -1,5 +1,5 @@
 // Says where dlog has found the loggers, in the words with which a user selects them.
-import { oneLine, withoutUserInfo } from '../lib/text.ts';
+import { oneLine, withoutUserInfo } from '../common/lib/text.ts';
 import type { Invocation } from './context.ts';
 import type { FoundRelease } from './kube/index.ts';
 

@@ -3,10 +3,10 @@
 import { once } from 'node:events';
 import { setDefaultAutoSelectFamilyAttemptTimeout } from 'node:net';
 import { createInterface } from 'node:readline/promises';
-import { unknownVariables } from '../config.ts';
-import { DISTANT_ATTEMPT_TIMEOUT_MS } from '../lib/addresses.ts';
-import { endRequests } from '../lib/signals.ts';
-import { printableLines } from '../lib/text.ts';
+import { unknownVariables } from '../common/config.ts';
+import { DISTANT_ATTEMPT_TIMEOUT_MS } from '../common/lib/addresses.ts';
+import { endRequests } from '../common/lib/signals.ts';
+import { printableLines } from '../common/lib/text.ts';
 import { parseArguments } from './arguments.ts';
 import type { Invocation, Terminal } from './context.ts';
 import { CliError, EXIT_CODES, type Failure, failureJson, failureOf, failureText } from './failures.ts';

@@ -1,5 +1,5 @@
 // Numbers, durations and sizes for people, and bars of them.
-import { grouped } from '../lib/text.ts';
+import { grouped } from '../common/lib/text.ts';
 
 /** The largest first. A query reads each of these units. */
 const SCALES: Readonly<Record<string, readonly (readonly [name: string, factor: number])[]>> = {

@@ -3,13 +3,13 @@
 
 import { setFlagsFromString } from 'node:v8';
 import { InvalidArgumentError } from 'commander';
-import { OFFSET_RANGE } from '../contract/index.ts';
-import { messageOf } from '../errors.ts';
-import { parseHostPort } from '../lib/addresses.ts';
-import { parseDurationMs } from '../lib/duration.ts';
-import { parseMoment } from '../lib/moments.ts';
-import { notEmpty } from '../lib/option-values.ts';
-import { BUCKET_URL, ID, TOPIC_NAME } from '../lib/text.ts';
+import { OFFSET_RANGE } from '../common/contract/index.ts';
+import { messageOf } from '../common/errors.ts';
+import { parseHostPort } from '../common/lib/addresses.ts';
+import { parseDurationMs } from '../common/lib/duration.ts';
+import { parseMoment } from '../common/lib/moments.ts';
+import { notEmpty } from '../common/lib/option-values.ts';
+import { BUCKET_URL, ID, TOPIC_NAME } from '../common/lib/text.ts';
 import { type Template, templateOf } from './record-text.ts';
 
 const MAX_TIMEOUT_MS = 24 * 3600 * 1000;

@@ -1,9 +1,9 @@
 // Formats shared by commands: aligned columns for people, one JSON object a line for programs.
 
-import type { MemberStatus } from '../contract/index.ts';
-import { oneLine, type TextOrBytes } from '../lib/text.ts';
+import type { MemberStatus } from '../common/contract/index.ts';
+import { oneLine, type TextOrBytes } from '../common/lib/text.ts';
 
-export { jsonLine } from '../lib/text.ts';
+export { jsonLine } from '../common/lib/text.ts';
 
 /** One line for people, whatever the names in it contain. */
 export const line = (text: string): string => `${oneLine(text)}\n`;

@@ -1,6 +1,6 @@
 // The progress of sent records, in a line on the terminal that is redrawn in place. It counts acknowledged records. The
 // rate covers the last seconds, so that a failover is visible.
-import { grouped, printableLines } from '../lib/text.ts';
+import { grouped, printableLines } from '../common/lib/text.ts';
 
 const DRAW_EVERY_MS = 100;
 const BAR_COLUMNS = 24;

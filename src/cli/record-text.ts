@@ -2,8 +2,8 @@
 
 import { styleText } from 'node:util';
 import type { FoundRecord, ReadRecord } from '../client/index.ts';
-import { fieldsNamed } from '../display/line.ts';
-import { oneLine, type TextOrBytes } from '../lib/text.ts';
+import { fieldsNamed } from '../common/display/line.ts';
+import { oneLine, type TextOrBytes } from '../common/lib/text.ts';
 import { jsonLine } from './output.ts';
 
 /** It names its partition if its topic has several. */

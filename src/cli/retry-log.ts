@@ -3,7 +3,7 @@
 
 import { type ConnectionOptions, connect } from 'node:tls';
 import type { ClientOptions, Retry, RetryReason } from '../client/index.ts';
-import { ERRORS, type ErrorCode, isCertificateError } from '../errors.ts';
+import { ERRORS, type ErrorCode, isCertificateError } from '../common/errors.ts';
 import { CliError, type FailureCode } from './failures.ts';
 
 /** More than the loggers of a cluster. */

@@ -1,9 +1,9 @@
 // Runs one command with its own client, and closes the client however the command ends.
 
 import { ClientError, type ClientOptions, LogClient } from '../client/index.ts';
-import { PODS_TOPIC } from '../contract/rbac.ts';
-import { deadlineSignal } from '../lib/deadline.ts';
-import { type AccessRole, tokenWith } from '../security/index.ts';
+import { PODS_TOPIC } from '../common/contract/rbac.ts';
+import { deadlineSignal } from '../common/lib/deadline.ts';
+import { type AccessRole, tokenWith } from '../common/security/index.ts';
 import type { Invocation, Terminal } from './context.ts';
 import { CliError, NoKubeconfig } from './failures.ts';
 import { KubeLoggers } from './kube/index.ts';

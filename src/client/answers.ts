@@ -1,9 +1,9 @@
 // Reads and validates the loggers' responses. The logger may run another version, or a proxy may have responded in its place, so
 // every member is checked before use. Log records arrive as NDJSON and are parsed as they come, which bounds the memory.
 
-import { linesIn } from '../lib/lines.ts';
-import { badField, type Check, isObject, whole } from '../lib/shapes.ts';
-import type { TextOrBytes } from '../lib/text.ts';
+import { linesIn } from '../common/lib/lines.ts';
+import { badField, type Check, isObject, whole } from '../common/lib/shapes.ts';
+import type { TextOrBytes } from '../common/lib/text.ts';
 import { type HttpResponse, headerOf, readBody } from './http.ts';
 
 const MAX_ANSWER_BYTES = 1024 * 1024;

@@ -2,8 +2,8 @@
 // if it may have been sent, the outcome is unknown until a logger reports one. A response without a logger's problem document comes
 // from something else, such as a proxy: after its 5xx the outcome of a write is unknown too.
 
-import { ERRORS, type ErrorCode, messageOf, type Outcome } from '../errors.ts';
-import { membersIn } from '../lib/shapes.ts';
+import { ERRORS, type ErrorCode, messageOf, type Outcome } from '../common/errors.ts';
+import { membersIn } from '../common/lib/shapes.ts';
 import { AnswerError, objectOf, type ShapeOf } from './answers.ts';
 import { ConnectError } from './connect.ts';
 import { ClientError, type RetryReason } from './errors.ts';

@@ -13,8 +13,8 @@ import {
   writeHeader,
   writeVarint,
   writeVarlong,
-} from '../batch/index.ts';
-import type { TextOrBytes } from '../lib/text.ts';
+} from '../common/batch/index.ts';
+import type { TextOrBytes } from '../common/lib/text.ts';
 
 type Headers = readonly { readonly key: string; readonly value: TextOrBytes | null }[];
 

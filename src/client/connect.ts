@@ -4,9 +4,9 @@
 import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { buildConnector } from 'undici';
-import { messageOf } from '../errors.ts';
-import { DISTANT_ATTEMPT_TIMEOUT_MS } from '../lib/addresses.ts';
-import { Deadline } from '../lib/deadline.ts';
+import { messageOf } from '../common/errors.ts';
+import { DISTANT_ATTEMPT_TIMEOUT_MS } from '../common/lib/addresses.ts';
+import { Deadline } from '../common/lib/deadline.ts';
 import type { Access, Dial } from './settings.ts';
 
 /** The time for each address of a name but the last. Node's default is longer, and the program may have changed it. */

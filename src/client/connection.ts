@@ -1,7 +1,7 @@
 // The state that all calls of one client share: connections, the known leader and the Consul watch. Writes go to the leader and reads
 // to any logger. Each has its own `Addresses`, so a reader can move to another logger without affecting writes.
 
-import { linked } from '../lib/linked.ts';
+import { linked } from '../common/lib/linked.ts';
 import { Addresses } from './addresses.ts';
 import { attempt, type Call, GIVEN_UP, Superseded, type Tried } from './attempt.ts';
 import { watchRegister } from './consul-watch.ts';

@@ -2,9 +2,9 @@
 // unreachable the known leader stays valid, because no other can be elected without Consul.
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { messageOf } from '../errors.ts';
-import { backoffMs } from '../lib/backoff.ts';
-import { isObject, whole } from '../lib/shapes.ts';
+import { messageOf } from '../common/errors.ts';
+import { backoffMs } from '../common/lib/backoff.ts';
+import { isObject, whole } from '../common/lib/shapes.ts';
 import { AnswerError, baseUrl, parsedJson } from './answers.ts';
 import { type Http, type HttpResponse, headerOf, readBody } from './http.ts';
 import type { ConsulSettings } from './settings.ts';
@@ -60,7 +60,7 @@ export async function watchRegister(
       const seen = await http.request(urls[at] as string, question, limits, (response) =>
         read(response, key),
       );
-      // After a restore of Consul the index is lower, or at first the same (see src/consul/register-watch.ts). A query for it
+      // After a restore of Consul the index is lower, or at first the same (see src/consensus/consul/register-watch.ts). A query for it
       // would block, so the next one reads without blocking.
       const moved = seen.index !== reported;
       reported = seen.index < index ? 0 : seen.index;

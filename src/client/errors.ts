@@ -1,6 +1,6 @@
 // Errors of the client. `outcome` states what became of a failed write: `refused` means that it is not stored and never will be,
 // `unknown` that it may be stored now or later. Only a refused write may be sent again under another sequence.
-import type { ErrorCode, Outcome } from '../errors.ts';
+import type { ErrorCode, Outcome } from '../common/errors.ts';
 
 /** The loggers' error codes and those of the client itself. */
 export type ClientErrorCode =

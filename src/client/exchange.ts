@@ -2,9 +2,9 @@
 // call after retryable failures until it succeeds or its signal aborts. Every address is tried once without a wait. After that the
 // waits double, with jitter, and a server's Retry-After is respected. Meanwhile leader discovery asks the other loggers, and a new
 // leader ends every wait.
-import { ERRORS, type ErrorCode, messageOf } from '../errors.ts';
-import { backoffMs } from '../lib/backoff.ts';
-import { linked } from '../lib/linked.ts';
+import { ERRORS, type ErrorCode, messageOf } from '../common/errors.ts';
+import { backoffMs } from '../common/lib/backoff.ts';
+import { linked } from '../common/lib/linked.ts';
 import type { Addresses } from './addresses.ts';
 import { type Attempted, attempt, type Call, type Failure, leavesOpen, Superseded } from './attempt.ts';
 import { ClientError, type ClientErrorCode, type RetryReason } from './errors.ts';

@@ -2,9 +2,9 @@
 // type of an error shows whether the request may have reached the server.
 
 import { Agent, type Dispatcher } from 'undici';
-import { FOLLOWS_REDIRECTS } from '../contract/index.ts';
-import { Deadline } from '../lib/deadline.ts';
-import { BATCHES_PER_PRODUCER } from '../limits.ts';
+import { FOLLOWS_REDIRECTS } from '../common/contract/index.ts';
+import { Deadline } from '../common/lib/deadline.ts';
+import { BATCHES_PER_PRODUCER } from '../common/limits.ts';
 import { ConnectError, ConnectTimeout, connectorFor } from './connect.ts';
 import { type Access, accessOf, type Dial } from './settings.ts';
 

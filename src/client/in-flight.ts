@@ -11,10 +11,10 @@
 //     all of them followed the missing sequence.
 //   - If the outcome of the oldest batch is unknown, so is that of the later ones: they fail with it.
 
-import type { ProducerMark, ProducerStamp } from '../batch/index.ts';
-import { type AppendResult, BATCH_TYPE } from '../contract/index.ts';
-import { whole } from '../lib/shapes.ts';
-import { BATCHES_PER_PRODUCER } from '../limits.ts';
+import type { ProducerMark, ProducerStamp } from '../common/batch/index.ts';
+import { type AppendResult, BATCH_TYPE } from '../common/contract/index.ts';
+import { whole } from '../common/lib/shapes.ts';
+import { BATCHES_PER_PRODUCER } from '../common/limits.ts';
 import { AnswerError, type ShapeOf } from './answers.ts';
 import { type Call, jsonCall, leavesOpen, type Tried } from './attempt.ts';
 import type { BatchBuilder } from './batch-builder.ts';

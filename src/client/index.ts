@@ -14,7 +14,7 @@ export type {
   Status,
   TopicChange,
   TopicInfo,
-} from '../contract/index.ts';
+} from '../common/contract/index.ts';
 export type {
   Level,
   SearchChange,
@@ -26,9 +26,9 @@ export type {
   SearchPatterns,
   SearchStats,
   SearchValues,
-} from '../contract/search.ts';
-export type { SearchTrouble, TroubleRow } from '../contract/trouble.ts';
-export type { Outcome } from '../errors.ts';
+} from '../common/contract/search.ts';
+export type { SearchTrouble, TroubleRow } from '../common/contract/trouble.ts';
+export type { Outcome } from '../common/errors.ts';
 export type { ReadRecord, ReadResult } from './answers.ts';
 export type { RecordToSend, Sendable } from './batch-builder.ts';
 export { ClientError, type ClientErrorCode, endsProducerEpoch, type RetryReason } from './errors.ts';

@@ -3,8 +3,8 @@
 // noticed. Every status lists all loggers, so each can be asked at its own address. A leader of a higher epoch is passed to
 // `Addresses`, which ends the waits of all calls.
 
-import { pause } from '../lib/backoff.ts';
-import { Deadline } from '../lib/deadline.ts';
+import { pause } from '../common/lib/backoff.ts';
+import { Deadline } from '../common/lib/deadline.ts';
 import type { Addresses } from './addresses.ts';
 import { baseUrl } from './answers.ts';
 import { type Http, readBody } from './http.ts';

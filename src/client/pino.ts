@@ -2,8 +2,8 @@
 // error there would end the application. So it never fails: it says on stderr what is wrong.
 import { writeSync } from 'node:fs';
 import { Writable } from 'node:stream';
-import { messageOf } from '../errors.ts';
-import { oneLine, withoutUserInfo } from '../lib/text.ts';
+import { messageOf } from '../common/errors.ts';
+import { oneLine, withoutUserInfo } from '../common/lib/text.ts';
 import { Shipper, type ShipperOptions } from './shipper.ts';
 
 const DEFAULT_EXIT_TIMEOUT_MS = 5000;

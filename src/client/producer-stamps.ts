@@ -3,8 +3,13 @@
 // stored before it: loggers refuse it if a batch of an older epoch was stored in between.
 
 import { randomBytes } from 'node:crypto';
-import { PRODUCER_EPOCH_MAX, type ProducerMark, type ProducerStamp, SEQUENCE_MAX } from '../batch/index.ts';
-import { RECORDS_PER_APPEND_MAX } from '../limits.ts';
+import {
+  PRODUCER_EPOCH_MAX,
+  type ProducerMark,
+  type ProducerStamp,
+  SEQUENCE_MAX,
+} from '../common/batch/index.ts';
+import { RECORDS_PER_APPEND_MAX } from '../common/limits.ts';
 
 export function randomProducerId(): bigint {
   const id = BigInt.asUintN(63, randomBytes(8).readBigUInt64BE());

@@ -1,10 +1,10 @@
 // Sends records in order and exactly once. Records sent while a request is in flight gather in the next batch, so batches are small under
 // low load and large under high load. A request with an unknown outcome is repeated with the same producer id, epoch and sequence until
 // a logger settles it, and the loggers store it once.
-import { PRODUCER_ID_MAX } from '../batch/index.ts';
-import { messageOf } from '../errors.ts';
-import { whole } from '../lib/shapes.ts';
-import { RECORDS_PER_APPEND_MAX } from '../limits.ts';
+import { PRODUCER_ID_MAX } from '../common/batch/index.ts';
+import { messageOf } from '../common/errors.ts';
+import { whole } from '../common/lib/shapes.ts';
+import { RECORDS_PER_APPEND_MAX } from '../common/limits.ts';
 import { jsonCall } from './attempt.ts';
 import type { Sendable } from './batch-builder.ts';
 import type { Connection } from './connection.ts';

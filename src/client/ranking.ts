@@ -1,6 +1,6 @@
 // The matches with the highest or lowest values of a field. The response has rows, but it follows the rules of an aggregation.
-import type { RankingEnd } from '../contract/search.ts';
-import { whole } from '../lib/shapes.ts';
+import type { RankingEnd } from '../common/contract/search.ts';
+import { whole } from '../common/lib/shapes.ts';
 import { AnswerError } from './answers.ts';
 import type { Connection } from './connection.ts';
 import { type FollowSearchOptions, type FoundRecord, rowsAndEndOf } from './search.ts';

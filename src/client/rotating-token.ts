@@ -1,7 +1,7 @@
 // The token of the option `tokenFile`. The kubelet replaces the file by swapping a symbolic link, which a watch on the file would miss.
 // A read for each request would slow appends down. So the file is read at most once a second, and after each rejected token.
-import { messageOf } from '../errors.ts';
-import { sendableTokensIn } from '../lib/token-file.ts';
+import { messageOf } from '../common/errors.ts';
+import { sendableTokensIn } from '../common/lib/token-file.ts';
 
 const REREAD_MS = 1000;
 

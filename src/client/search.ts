@@ -1,7 +1,7 @@
 // Searches, in pages of a few seconds each. A page that fails is asked for again at the same cursor, of any logger, so no match is
 // missed or repeated.
 import { setTimeout as sleep } from 'node:timers/promises';
-import { PREFER_MINIMAL } from '../contract/index.ts';
+import { PREFER_MINIMAL } from '../common/contract/index.ts';
 import {
   type ContextEnd,
   deletionIn,
@@ -13,9 +13,9 @@ import {
   type SearchProgress,
   type SearchRow,
   type SearchSort,
-} from '../contract/search.ts';
-import { linesIn } from '../lib/lines.ts';
-import { badField, flag, isObject, nullable, whole } from '../lib/shapes.ts';
+} from '../common/contract/search.ts';
+import { linesIn } from '../common/lib/lines.ts';
+import { badField, flag, isObject, nullable, whole } from '../common/lib/shapes.ts';
 import { AnswerError, MAX_ROW_BYTES, parsedJson, type ReadRecord, recordOf, tooLong } from './answers.ts';
 import type { Call } from './attempt.ts';
 import type { Connection } from './connection.ts';

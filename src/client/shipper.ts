@@ -1,10 +1,10 @@
 // Ships a program's log lines to the lines route: in order, exactly once, and without ever blocking or failing the program. That is the
 // opposite of a Producer, which makes its caller wait. Here, what cannot be stored in bounded memory and time is dropped and reported.
 import { setTimeout as sleep } from 'node:timers/promises';
-import { SEQUENCE_MAX } from '../batch/index.ts';
-import { NDJSON } from '../contract/index.ts';
-import { messageOf } from '../errors.ts';
-import { whole } from '../lib/shapes.ts';
+import { SEQUENCE_MAX } from '../common/batch/index.ts';
+import { NDJSON } from '../common/contract/index.ts';
+import { messageOf } from '../common/errors.ts';
+import { whole } from '../common/lib/shapes.ts';
 import { objectOf } from './answers.ts';
 import { Connection } from './connection.ts';
 import { ClientError } from './errors.ts';

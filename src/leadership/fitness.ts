@@ -1,10 +1,10 @@
 // A leader hands over if the leader Service does not route to it, if its log is damaged, or if its volume is full and those of a majority
 // are not. The faults rank in that order. No leader leaves for a member with a worse fault, so two checks never pass leadership back and forth.
 import type { Logger as PinoLogger } from 'pino';
-import type { LeaderFault } from '../contract/index.ts';
-import { messageOf } from '../errors.ts';
-import { every } from '../lib/periodic.ts';
-import { majorityOf } from '../replica/index.ts';
+import type { LeaderFault } from '../common/contract/index.ts';
+import { messageOf } from '../common/errors.ts';
+import { every } from '../common/lib/periodic.ts';
+import { majorityOf } from '../consensus/replica/index.ts';
 import type { Reports } from './reports.ts';
 import type { Replicated } from './role.ts';
 import { RouteHandover, type RouteHandoverParts } from './route-handover.ts';

@@ -2,8 +2,8 @@
 // learn it from reports (reports.ts) and keep it in a file. It is for people only, so a failure costs no more than these details.
 // The log's checkpoint has all epochs, also those without a known leader. They get the time of their first record, if it still exists.
 import { readFile, rename, writeFile } from 'node:fs/promises';
-import { recordsOf } from '../batch/index.ts';
-import { LEADERSHIP_REASONS, type LeadershipEpoch } from '../contract/index.ts';
+import { recordsOf } from '../common/batch/index.ts';
+import { LEADERSHIP_REASONS, type LeadershipEpoch } from '../common/contract/index.ts';
 import {
   type FieldsOf,
   nullable,
@@ -14,8 +14,8 @@ import {
   text,
   time,
   whole,
-} from '../lib/shapes.ts';
-import type { EpochEntry } from '../replica/index.ts';
+} from '../common/lib/shapes.ts';
+import type { EpochEntry } from '../consensus/replica/index.ts';
 
 /** What the history reads of the log. */
 interface EpochLog {

@@ -1,8 +1,8 @@
 // Who leads, and how the world learns of it. A failover, from the first missed heartbeat to the dashboard:
 //
-//   1. Followers notice a closed connection or missing heartbeats    src/replica/failure-detector.ts
-//   2. One wins a pre-vote, and writes the register in Consul        src/replica/election.ts, src/consul/register.ts
-//   3. A majority promises to follow it, and its epoch starts        src/replica/leadership.ts
+//   1. Followers notice a closed connection or missing heartbeats    src/consensus/replica/failure-detector.ts
+//   2. One wins a pre-vote, and writes the register in Consul        src/consensus/replica/election.ts, src/consensus/consul/register.ts
+//   3. A majority promises to follow it, and its epoch starts        src/consensus/replica/leadership.ts
 //   4. The driver announces the new role                             reactions.ts, connected in src/logger/start.ts
 //   5. Its pod is labelled `leader`, all others `follower`           label-keeper.ts, by the rules in labels.ts
 //   6. The leader Service selects that label                         charts/distributed-logger/templates/logger/service-leader.yaml

@@ -2,7 +2,7 @@
 // and looks again after `resyncMs`, or soon after a failure. So it does not matter which change was missed or which call was lost. A change
 // of role interrupts the loop, which then acts on the pods as last read: at worst one patch is rejected, while reading first always costs a
 // round trip.
-import { messageOf } from '../errors.ts';
+import { messageOf } from '../common/errors.ts';
 import {
   type ApiClient,
   EventRecorder,
@@ -13,9 +13,9 @@ import {
   type Pod,
   type PodPatch,
   type PodRole,
-} from '../kubernetes/index.ts';
-import { backoffMs, jitteredMs } from '../lib/backoff.ts';
-import { type Clock, realClock, sleepOn } from '../lib/clock.ts';
+} from '../common/kubernetes/index.ts';
+import { backoffMs, jitteredMs } from '../common/lib/backoff.ts';
+import { type Clock, realClock, sleepOn } from '../common/lib/clock.ts';
 import { type Comparison, compare, keepsLabel, NEVER_LED, type WantedRole } from './labels.ts';
 import type { PodsRead } from './route-report.ts';
 

@@ -3,7 +3,7 @@
 // The annotation holds the highest epoch whose leader has decided a pod's label. A leader writes its epoch to every pod of the cluster, also
 // where the label is right already. Each patch names the version or the epoch on which it was decided, so the API server then rejects late
 // patches of an older leader, which finds the higher epoch when it reads the pods again.
-import type { Pod, PodPatch, PodRole } from '../kubernetes/index.ts';
+import type { Pod, PodPatch, PodRole } from '../common/kubernetes/index.ts';
 
 /** Longer than a successor needs whose first patch times out, and whose second one is held for as long as the API server allows. */
 const KNOWN_SUCCESSOR_MS = 40_000;

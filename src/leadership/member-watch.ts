@@ -1,5 +1,5 @@
 // Observes the core's state to report which members were added or removed.
-import type { Member, State } from '../replica/index.ts';
+import type { Member, State } from '../consensus/replica/index.ts';
 
 export interface MembersChange {
   readonly epoch: number;

@@ -1,6 +1,6 @@
 // The metrics of leadership and of the pod label. reactions.ts updates the counters; the gauges are read at each scrape.
-import { LEADERSHIP_REASONS } from '../contract/index.ts';
-import { beginAtZero, bit, FAST_SECONDS, type Instruments } from '../lib/metrics.ts';
+import { LEADERSHIP_REASONS } from '../common/contract/index.ts';
+import { beginAtZero, bit, FAST_SECONDS, type Instruments } from '../common/lib/metrics.ts';
 import type { LabelKeeper } from './label-keeper.ts';
 import type { Replicated } from './role.ts';
 import type { Routing } from './routing.ts';

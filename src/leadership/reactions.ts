@@ -1,11 +1,11 @@
 // Reactions to what replication reports (roles, members, elections, Consul): pod label, catalog entry, Kubernetes events, log lines and
 // metrics. None of them delays leadership.
 import type { Logger as PinoLogger } from 'pino';
-import { ConsulError, RegisterMalformed, type WatchHandlers } from '../consul/index.ts';
-import type { LeadershipReason } from '../contract/index.ts';
-import { messageOf } from '../errors.ts';
-import type { MemberChange } from '../kubernetes/index.ts';
-import { START_GRACE_MS, type StartGrace } from '../lib/start-grace.ts';
+import type { LeadershipReason } from '../common/contract/index.ts';
+import { messageOf } from '../common/errors.ts';
+import type { MemberChange } from '../common/kubernetes/index.ts';
+import { START_GRACE_MS, type StartGrace } from '../common/lib/start-grace.ts';
+import { ConsulError, RegisterMalformed, type WatchHandlers } from '../consensus/consul/index.ts';
 import type { LabelHooks } from './label-keeper.ts';
 import type { MembersChange } from './member-watch.ts';
 import type { LeadershipMetrics } from './metrics.ts';

@@ -9,7 +9,7 @@ import {
   type MemberStatus,
   type Volume,
   type Warning,
-} from '../contract/index.ts';
+} from '../common/contract/index.ts';
 import {
   type FieldsOf,
   flag,
@@ -20,9 +20,9 @@ import {
   oneOf,
   text,
   whole,
-} from '../lib/shapes.ts';
-import { MEMBERS_MAX } from '../limits.ts';
-import type { WireTransport } from '../peers/index.ts';
+} from '../common/lib/shapes.ts';
+import { MEMBERS_MAX } from '../common/limits.ts';
+import type { WireTransport } from '../consensus/peers/index.ts';
 import { type Leadership, type LeadershipHistory, leadershipsIn } from './history.ts';
 import type { Replicated, TransferReason } from './role.ts';
 import { isRouteReport, type ReceivedRouteReport, type RouteReport } from './route-report.ts';

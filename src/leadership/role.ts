@@ -1,6 +1,6 @@
 // A logger's role, as the parts above the replication core see it.
-import type { LeaderAddress, LeaderFault, LeadershipReason, MemberStatus } from '../contract/index.ts';
-import type { State } from '../replica/index.ts';
+import type { LeaderAddress, LeaderFault, LeadershipReason, MemberStatus } from '../common/contract/index.ts';
+import type { State } from '../consensus/replica/index.ts';
 
 /** A logger leads in one epoch or follows. A follower may know the established leader. */
 export type Role =

@@ -1,6 +1,6 @@
 // A former leader that stops must redirect clients for as long as the leader Service still routes to it.
-import { type ApiClient, isRefusal } from '../kubernetes/index.ts';
-import { type Clock, sleepOn } from '../lib/clock.ts';
+import { type ApiClient, isRefusal } from '../common/kubernetes/index.ts';
+import { type Clock, sleepOn } from '../common/lib/clock.ts';
 
 const POLL_MS = 200;
 

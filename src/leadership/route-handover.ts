@@ -1,6 +1,6 @@
 // A leader that the Service does not route to, or whose pod or kubelet has a fault, hands over to a member without such faults. If there is
 // none, it stays. A wrong judgement costs an ordinary transfer, so safety never depends on Kubernetes.
-import type { LeaderFault } from '../contract/index.ts';
+import type { LeaderFault } from '../common/contract/index.ts';
 import type { Replicated } from './role.ts';
 import type { RoutableMember, RouteObstacle, Routing } from './routing.ts';
 

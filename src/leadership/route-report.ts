@@ -1,6 +1,6 @@
 // What a logger reports to the others about the leader Service: whether it could be routed to, and the pods as it has last read them.
-import type { Pod } from '../kubernetes/index.ts';
-import { type FieldsOf, flag, listOf, nullable, object, text, whole } from '../lib/shapes.ts';
+import type { Pod } from '../common/kubernetes/index.ts';
+import { type FieldsOf, flag, listOf, nullable, object, text, whole } from '../common/lib/shapes.ts';
 
 /** A selector that matches more pods is wrong, and a report must stay small. */
 export const REPORTED_PODS_MAX = 32;

@@ -1,7 +1,7 @@
 // While this logger leads, reads the pods and the leader Service's endpoints for routing.ts. The label keeper's reads are not enough:
 // they pause while a slow webhook holds a patch. Polling needs no right to watch, and a dead connection fails within a call's deadline.
-import { type ApiClient, isRefusal } from '../kubernetes/index.ts';
-import { type Clock, sleepOn } from '../lib/clock.ts';
+import { type ApiClient, isRefusal } from '../common/kubernetes/index.ts';
+import { type Clock, sleepOn } from '../common/lib/clock.ts';
 import type { Routing } from './routing.ts';
 
 const READS_PER_RESYNC = 3;

@@ -1,7 +1,7 @@
 // Judges the outcome of the label: does the leader Service route to this leader, and to which members could it route? The chart's Service
 // routes to the pods that have its label. Without publishNotReadyAddresses, they must also be ready and not being deleted. This file makes
 // no call: route-watch.ts and the label keeper read Kubernetes, and route-handover.ts decides when to hand over.
-import type { LeaderEndpoints } from '../kubernetes/index.ts';
+import type { LeaderEndpoints } from '../common/kubernetes/index.ts';
 import { KubeletProbes } from './kubelet-probes.ts';
 import type { LabelKeeper } from './label-keeper.ts';
 import type { Replicated } from './role.ts';

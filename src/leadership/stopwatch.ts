@@ -10,8 +10,8 @@
 //   writable     a majority follows, so appends can be committed ─── withoutWritesMs
 //
 // In a transfer the earlier leader accepts appends until the register names its successor, or longer if its `drained` says so.
-import type { LeadershipReason } from '../contract/index.ts';
-import type { Effect, Event, ReplicaRole, State } from '../replica/index.ts';
+import type { LeadershipReason } from '../common/contract/index.ts';
+import type { Effect, Event, ReplicaRole, State } from '../consensus/replica/index.ts';
 
 /** Durations in milliseconds. */
 export interface ElectionTimes {

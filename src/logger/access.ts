@@ -1,12 +1,12 @@
 // Builds what decides about access, for both protocols, and finds the ways to pods' lines that the configuration leaves open.
-import type { Access } from '../api/index.ts';
-import { ConfigError, type LoggerConfig } from '../config.ts';
-import type { Opening } from '../contract/index.ts';
-import { isPodTopic, isRemoteTopic } from '../contract/rbac.ts';
-import { connectReviewer } from '../kubernetes/index.ts';
-import { isLoopback } from '../lib/addresses.ts';
-import { realClock } from '../lib/clock.ts';
-import { RateLimitedLog } from '../lib/rate-limited-log.ts';
+
+import { ConfigError, type LoggerConfig } from '../common/config.ts';
+import type { Opening } from '../common/contract/index.ts';
+import { isPodTopic, isRemoteTopic } from '../common/contract/rbac.ts';
+import { connectReviewer } from '../common/kubernetes/index.ts';
+import { isLoopback } from '../common/lib/addresses.ts';
+import { realClock } from '../common/lib/clock.ts';
+import { RateLimitedLog } from '../common/lib/rate-limited-log.ts';
 import {
   followSetting,
   type RemoteTokens,
@@ -14,8 +14,9 @@ import {
   readRemoteTokens,
   readTokens,
   Tokens,
-} from '../security/index.ts';
-import type { Service } from '../service/index.ts';
+} from '../common/security/index.ts';
+import type { Access } from '../interfaces/http/index.ts';
+import type { Service } from '../storage/operations/index.ts';
 import type { LoggerContext } from './cluster.ts';
 import type { Check } from './health/checks.ts';
 import { kubernetesHooks } from './metrics/metrics.ts';

@@ -1,13 +1,13 @@
 // Connects the audit to the log. The leader appends the entries of all loggers, past the checks that keep clients out of the topic.
 import { setTimeout as sleep } from 'node:timers/promises';
-import { encodeBatch } from '../batch/index.ts';
-import { AUDIT_TOPIC } from '../contract/rbac.ts';
-import { LoggerError, messageOf } from '../errors.ts';
-import { realClock } from '../lib/clock.ts';
-import { RateLimitedLog } from '../lib/rate-limited-log.ts';
-import type { Log, Topic } from '../log/index.ts';
-import { Audit, AuditTrail } from '../security/index.ts';
-import type { Appends } from '../service/index.ts';
+import { encodeBatch } from '../common/batch/index.ts';
+import { AUDIT_TOPIC } from '../common/contract/rbac.ts';
+import { LoggerError, messageOf } from '../common/errors.ts';
+import { realClock } from '../common/lib/clock.ts';
+import { RateLimitedLog } from '../common/lib/rate-limited-log.ts';
+import { Audit, AuditTrail } from '../common/security/index.ts';
+import type { Log, Topic } from '../storage/log/index.ts';
+import type { Appends } from '../storage/operations/index.ts';
 import type { Cluster, LoggerContext } from './cluster.ts';
 
 const FLUSH_EVERY_MS = 1000;

@@ -1,8 +1,8 @@
 // Backups on demand: for an operator, and when a logger stops. Also keeps a rebuild from giving up records that the bucket has.
 import { setTimeout as sleep } from 'node:timers/promises';
-import { BACKUP_WAIT_MS, type BackupMade, type BucketStatus } from '../contract/index.ts';
-import { LoggerError, messageOf } from '../errors.ts';
-import { isSaved } from '../log/index.ts';
+import { BACKUP_WAIT_MS, type BackupMade, type BucketStatus } from '../common/contract/index.ts';
+import { LoggerError, messageOf } from '../common/errors.ts';
+import { isSaved } from '../storage/log/index.ts';
 import type { Cluster, LoggerContext } from './cluster.ts';
 import type { Reached } from './restore.ts';
 

@@ -1,12 +1,12 @@
-// Connects a logger to its bucket. src/bucket and the S3 client are loaded only if there is one.
+// Connects a logger to its bucket. src/storage/bucket and the S3 client are loaded only if there is one.
 import { randomBytes } from 'node:crypto';
-import type { Bucket } from '../bucket/index.ts';
-import { backupBytesOf } from '../cleaner/index.ts';
-import { BUCKET_OFF, type LoggerConfig } from '../config.ts';
-import type { BucketStatus } from '../contract/index.ts';
-import { realClock } from '../lib/clock.ts';
-import { bit, type Instruments } from '../lib/metrics.ts';
-import type { State } from '../replica/index.ts';
+import { BUCKET_OFF, type LoggerConfig } from '../common/config.ts';
+import type { BucketStatus } from '../common/contract/index.ts';
+import { realClock } from '../common/lib/clock.ts';
+import { bit, type Instruments } from '../common/lib/metrics.ts';
+import type { State } from '../consensus/replica/index.ts';
+import type { Bucket } from '../storage/bucket/index.ts';
+import { backupBytesOf } from '../storage/cleaner/index.ts';
 import type { LoggerContext } from './cluster.ts';
 import type { Check } from './health/checks.ts';
 import { bucketMeter } from './metrics/bucket-meter.ts';
@@ -35,7 +35,7 @@ export async function connectBucket(
   const { config } = context;
   const from = await restoreSource(context);
   if (config.bucketUrl === BUCKET_OFF || (config.bucketUrl === '' && from === '')) return null;
-  const code = await import('../bucket/index.ts');
+  const code = await import('../storage/bucket/index.ts');
   const ending = new AbortController();
   stack.defer(() => ending.abort());
   const { url } = code.sourceOf(config.bucketUrl || from);

@@ -2,9 +2,16 @@
 // replication that uses them.
 import { randomUUID } from 'node:crypto';
 import type { Logger as PinoLogger } from 'pino';
-import { ConfigError, type LoggerConfig } from '../config.ts';
-import { createElection, type Election } from '../consul/index.ts';
-import { messageOf } from '../errors.ts';
+import { ConfigError, type LoggerConfig } from '../common/config.ts';
+import { messageOf } from '../common/errors.ts';
+import { isLoopback, type KafkaAddresses, reachableHost } from '../common/lib/addresses.ts';
+import { realClock } from '../common/lib/clock.ts';
+import { asSettingError, EXIT_SOFTWARE } from '../common/lib/program.ts';
+import type { StartGrace } from '../common/lib/start-grace.ts';
+import type { MemoryBudget } from '../common/memory/memory-budget.ts';
+import { createElection, type Election } from '../consensus/consul/index.ts';
+import { createTransport, type HeartbeatThread, type WireTransport } from '../consensus/peers/index.ts';
+import { DEFAULT_TIMINGS, type Seed, stuckLimits } from '../consensus/replica/index.ts';
 import {
   type LabelKeeper,
   LeadershipHistory,
@@ -15,13 +22,6 @@ import {
   reportLeadership,
   reportMembers,
 } from '../leadership/index.ts';
-import { isLoopback, type KafkaAddresses, reachableHost } from '../lib/addresses.ts';
-import { realClock } from '../lib/clock.ts';
-import { asSettingError, EXIT_SOFTWARE } from '../lib/program.ts';
-import type { StartGrace } from '../lib/start-grace.ts';
-import type { MemoryBudget } from '../memory/memory-budget.ts';
-import { createTransport, type HeartbeatThread, type WireTransport } from '../peers/index.ts';
-import { DEFAULT_TIMINGS, type Seed, stuckLimits } from '../replica/index.ts';
 import type { DataDirectory } from './data-directory.ts';
 import { ReplicationDriver } from './driver/index.ts';
 import type { HealthWatch } from './health/watch.ts';

@@ -3,8 +3,8 @@ import { randomUUID } from 'node:crypto';
 import { readdir } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Logger as PinoLogger } from 'pino';
-import { ConfigError } from '../config.ts';
-import { NodeDisk, openLog, QUARANTINE_PREFIX, UnknownFormatError } from '../log/index.ts';
+import { ConfigError } from '../common/config.ts';
+import { NodeDisk, openLog, QUARANTINE_PREFIX, UnknownFormatError } from '../storage/log/index.ts';
 
 export type DataDirectory = Awaited<ReturnType<typeof openLog>>;
 

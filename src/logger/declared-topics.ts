@@ -1,8 +1,8 @@
 // The topics of DLOG_TOPICS and DLOG_TOPICS_FILE. The file is read each time, because Kubernetes replaces it while the logger runs.
 import { readFile, stat } from 'node:fs/promises';
-import type { LoggerConfig } from '../config.ts';
-import { messageOf } from '../errors.ts';
-import { type DeclaredTopic, parseDeclaredTopics } from '../service/index.ts';
+import type { LoggerConfig } from '../common/config.ts';
+import { messageOf } from '../common/errors.ts';
+import { type DeclaredTopic, parseDeclaredTopics } from '../storage/operations/index.ts';
 
 /** That of a ConfigMap. */
 const FILE_MAX_BYTES = 1024 * 1024;

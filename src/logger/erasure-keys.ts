@@ -1,10 +1,10 @@
 // Makes an erasure fail while a deleted key has a value in another partition. The check reads the whole topic, so it runs in the
 // background. Only the leader's memory has its result, and a new leader checks again.
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Cleaner } from '../cleaner/index.ts';
-import { messageOf } from '../errors.ts';
-import { grouped } from '../lib/text.ts';
-import type { DurableLog, ErasedTopic } from '../log/index.ts';
+import { messageOf } from '../common/errors.ts';
+import { grouped } from '../common/lib/text.ts';
+import type { Cleaner } from '../storage/cleaner/index.ts';
+import type { DurableLog, ErasedTopic } from '../storage/log/index.ts';
 
 /** A plan waits for its check, so it reads no more than this. */
 const PREVIEW_MAX_BYTES = 16 * 1024 * 1024;

@@ -1,7 +1,7 @@
 // Decides what an erasure of single lines records. The client has chosen them, so the log learns only their offsets.
-import { LINE_ERASURE_LIMITS, type LineErasure, type PartitionLines } from '../contract/index.ts';
-import { LoggerError } from '../errors.ts';
-import { grouped } from '../lib/text.ts';
+import { LINE_ERASURE_LIMITS, type LineErasure, type PartitionLines } from '../common/contract/index.ts';
+import { LoggerError } from '../common/errors.ts';
+import { grouped } from '../common/lib/text.ts';
 import {
   DEFAULT_TOPIC,
   type DurableLog,
@@ -11,7 +11,7 @@ import {
   erasureIn,
   requestedIn,
   type TopicOffset,
-} from '../log/index.ts';
+} from '../storage/log/index.ts';
 import { hasSkippedLines, outcomeOf, topicsAfter } from './erasure-request.ts';
 
 /** Offsets by the topic's name, and then by partition id. */

@@ -1,10 +1,10 @@
 // Decides what an erasure of a topic covers: the records that a person has deleted or names, and never those that only expired. An
 // erasure costs all earlier backups, so a request that covers nothing is refused.
 import { crc32 } from 'node:zlib';
-import type { Cleaner } from '../cleaner/index.ts';
-import type { ErasurePlan, ErasureScope } from '../contract/index.ts';
-import { LoggerError } from '../errors.ts';
-import { unionOf, without } from '../lib/spans.ts';
+import type { ErasurePlan, ErasureScope } from '../common/contract/index.ts';
+import { LoggerError } from '../common/errors.ts';
+import { unionOf, without } from '../common/lib/spans.ts';
+import type { Cleaner } from '../storage/cleaner/index.ts';
 import {
   type DurableLog,
   type ErasedTopic,
@@ -13,7 +13,7 @@ import {
   requestedIn,
   spansOf,
   TRIMS_MAX,
-} from '../log/index.ts';
+} from '../storage/log/index.ts';
 
 /** Every snapshot lists them. */
 const TOPICS_MAX = 1000;

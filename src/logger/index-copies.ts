@@ -1,6 +1,6 @@
 // Fetches blocks of the search index from the other loggers. They travel in calls, which are small, so a block takes several.
-import type { WireTransport } from '../peers/index.ts';
-import type { SearchesOptions } from '../search/index.ts';
+import type { WireTransport } from '../consensus/peers/index.ts';
+import type { SearchesOptions } from '../pod-logs/search/index.ts';
 
 type CopyBlock = NonNullable<SearchesOptions['copyBlock']>;
 type WantedBlock = Parameters<CopyBlock>[0];

@@ -2,7 +2,14 @@
 // takes memory.
 
 import type { Logger as PinoLogger } from 'pino';
-import type { LoggerConfig } from '../config.ts';
+import type { LoggerConfig } from '../common/config.ts';
+import { inUrl, type KafkaAddresses, parseHostPort } from '../common/lib/addresses.ts';
+import { realClock } from '../common/lib/clock.ts';
+import { deadlineSignal } from '../common/lib/deadline.ts';
+import { asSettingError } from '../common/lib/program.ts';
+import { EXPANDED_MAX_BYTES, KAFKA_RECORDS_PER_BATCH_MAX, MESSAGE_MAX_BYTES } from '../common/limits.ts';
+import type { Audit, Certificate, Reviews, Tokens } from '../common/security/index.ts';
+import type { WireTransport } from '../consensus/peers/index.ts';
 import {
   addressFrom,
   type KafkaMetrics,
@@ -10,16 +17,9 @@ import {
   type KafkaServer,
   loadKafka,
   type PingLeader,
-} from '../kafka/index.ts';
-import { inUrl, type KafkaAddresses, parseHostPort } from '../lib/addresses.ts';
-import { realClock } from '../lib/clock.ts';
-import { deadlineSignal } from '../lib/deadline.ts';
-import { asSettingError } from '../lib/program.ts';
-import { EXPANDED_MAX_BYTES, KAFKA_RECORDS_PER_BATCH_MAX, MESSAGE_MAX_BYTES } from '../limits.ts';
-import type { DurableLog } from '../log/index.ts';
-import type { WireTransport } from '../peers/index.ts';
-import type { Audit, Certificate, Reviews, Tokens } from '../security/index.ts';
-import { type LoggerService, type ReplicatedLog, Waiters } from '../service/index.ts';
+} from '../interfaces/kafka/index.ts';
+import type { DurableLog } from '../storage/log/index.ts';
+import { type LoggerService, type ReplicatedLog, Waiters } from '../storage/operations/index.ts';
 import type { FileSystem } from './metrics/gauges.ts';
 
 const templatesOf = (config: LoggerConfig): Record<string, string> => ({

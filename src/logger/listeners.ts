@@ -1,7 +1,7 @@
 // Decides on which addresses a logger listens, and which host names its API accepts. Other machines reach a port that authenticates nobody
 // only if an operator has asked for that, by naming an address or by running the logger in a pod or the image.
-import { ConfigError, type LoggerConfig } from '../config.ts';
-import { isLoopback, loopback, parseHostPort } from '../lib/addresses.ts';
+import { ConfigError, type LoggerConfig } from '../common/config.ts';
+import { isLoopback, loopback, parseHostPort } from '../common/lib/addresses.ts';
 import { needsTokens } from './access.ts';
 
 /** Node then listens on all addresses. Unlike `::`, this also works on a machine without IPv6. */

@@ -1,8 +1,8 @@
 // The logger's program. It prepares V8 before it loads the other parts; start.ts builds and connects them.
 import { once } from 'node:events';
-import { loadWhole, startSmall, tuneCollector, tuneEngine } from '../engine.ts';
-import { endOnSignalDuringStart, runProgram } from '../lib/program.ts';
-import { spawnHeartbeatThread } from '../peers/spawn-thread.ts';
+import { loadWhole, startSmall, tuneCollector, tuneEngine } from '../common/engine.ts';
+import { endOnSignalDuringStart, runProgram } from '../common/lib/program.ts';
+import { spawnHeartbeatThread } from '../consensus/peers/spawn-thread.ts';
 
 /** The larger modules of Node that the logger and its libraries load. */
 const BUILTINS = ['assert', 'cluster', 'crypto', 'dns', 'fs/promises', 'http', 'http2', 'https', 'zlib'];

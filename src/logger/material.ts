@@ -2,9 +2,7 @@
 // that belong together must all be set. Errors are reported before anything listens.
 import { dirname, join } from 'node:path';
 import type { Logger as PinoLogger } from 'pino';
-import { ConfigError, type LoggerConfig } from '../config.ts';
-import { watchCertificateExpiry } from '../consul/index.ts';
-import type { TlsMaterial } from '../peers/index.ts';
+import { ConfigError, type LoggerConfig } from '../common/config.ts';
 import {
   type Certificate,
   type ConsulTrust,
@@ -13,7 +11,9 @@ import {
   followSetting,
   readAuthorities,
   readCertificate,
-} from '../security/index.ts';
+} from '../common/security/index.ts';
+import { watchCertificateExpiry } from '../consensus/consul/index.ts';
+import type { TlsMaterial } from '../consensus/peers/index.ts';
 import type { Metrics } from './metrics/metrics.ts';
 
 export interface Material {

@@ -13,12 +13,12 @@ import {
   plainBatches,
   type StoredRecord,
   storedRecordsOf,
-} from '../batch/index.ts';
-import { messageOf } from '../errors.ts';
-import { release } from '../lib/buffers.ts';
-import { loopShare } from '../lib/loop-share.ts';
-import { printableJson } from '../lib/text.ts';
-import { inTurns, type Steps } from '../lib/turns.ts';
+} from '../common/batch/index.ts';
+import { messageOf } from '../common/errors.ts';
+import { release } from '../common/lib/buffers.ts';
+import { loopShare } from '../common/lib/loop-share.ts';
+import { printableJson } from '../common/lib/text.ts';
+import { inTurns, type Steps } from '../common/lib/turns.ts';
 import {
   DEFAULT_PLACE,
   DEFAULT_TOPIC,
@@ -28,8 +28,8 @@ import {
   type SharedLog,
   type Topic,
   type TopicOffset,
-} from '../log/index.ts';
-import type { ReplicatedLog, Role } from '../service/index.ts';
+} from '../storage/log/index.ts';
+import type { ReplicatedLog, Role } from '../storage/operations/index.ts';
 
 const READ_BYTES = 256 * 1024;
 /** Lines wait in memory while stdout is slow. Printing pauses above this size of their values; a line may take six times as much. */

@@ -1,9 +1,10 @@
 // The warning of a cluster that has empty volumes, has found backups of its name, and waits until a person chooses.
-import type { Found } from '../bucket/index.ts';
-import type { LoggerConfig } from '../config.ts';
-import { registerKeyOf } from '../consul/index.ts';
-import { realClock } from '../lib/clock.ts';
-import { lostMembers, type Member, type State } from '../replica/index.ts';
+
+import type { LoggerConfig } from '../common/config.ts';
+import { realClock } from '../common/lib/clock.ts';
+import { registerKeyOf } from '../consensus/consul/index.ts';
+import { lostMembers, type Member, type State } from '../consensus/replica/index.ts';
+import type { Found } from '../storage/bucket/index.ts';
 import type { Check } from './health/checks.ts';
 import { BLOCKED_MS, type Reached } from './restore.ts';
 

@@ -1,12 +1,12 @@
 // What a new log begins with, and the warnings if that goes wrong: no backup can be restored, or a log runs beside a backup of its name.
 import { readFile } from 'node:fs/promises';
-import type { Found, Stores } from '../bucket/index.ts';
-import { BUCKET_OFF, ConfigError } from '../config.ts';
-import { messageOf } from '../errors.ts';
-import { pause } from '../lib/backoff.ts';
-import { realClock } from '../lib/clock.ts';
-import { RESTORE_FILE } from '../log/index.ts';
-import type { Config } from '../replica/index.ts';
+import { BUCKET_OFF, ConfigError } from '../common/config.ts';
+import { messageOf } from '../common/errors.ts';
+import { pause } from '../common/lib/backoff.ts';
+import { realClock } from '../common/lib/clock.ts';
+import type { Config } from '../consensus/replica/index.ts';
+import type { Found, Stores } from '../storage/bucket/index.ts';
+import { RESTORE_FILE } from '../storage/log/index.ts';
 import type { LoggerContext } from './cluster.ts';
 import type { Check } from './health/checks.ts';
 
@@ -20,7 +20,7 @@ const LOOK_AGAIN_MS = 5 * 60_000;
 
 /** A bucket whose code is loaded. */
 export interface Reached {
-  readonly code: typeof import('../bucket/index.ts');
+  readonly code: typeof import('../storage/bucket/index.ts');
   readonly url: string;
   readonly stores: Stores;
   readonly ending: AbortSignal;

@@ -1,13 +1,13 @@
 // Connects searching to the rest of a logger. Lines reach the leader alone, and their batches look like any others. So a logger that knows
 // of topics that get lines tells the others, which then index them too.
 import type { Logger as PinoLogger } from 'pino';
-import type { Instruments } from '../lib/metrics.ts';
-import { grouped } from '../lib/text.ts';
-import { RESERVE_BYTES } from '../limits.ts';
-import { erasureIn, type SharedLog } from '../log/index.ts';
-import type { WireTransport } from '../peers/index.ts';
-import { Searches, type SearchesOptions } from '../search/index.ts';
-import type { LoggerService } from '../service/index.ts';
+import type { Instruments } from '../common/lib/metrics.ts';
+import { grouped } from '../common/lib/text.ts';
+import { RESERVE_BYTES } from '../common/limits.ts';
+import type { WireTransport } from '../consensus/peers/index.ts';
+import { Searches, type SearchesOptions } from '../pod-logs/search/index.ts';
+import { erasureIn, type SharedLog } from '../storage/log/index.ts';
+import type { LoggerService } from '../storage/operations/index.ts';
 import type { Check } from './health/checks.ts';
 import { blocksFrom } from './index-copies.ts';
 

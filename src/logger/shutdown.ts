@@ -2,12 +2,12 @@
 // none finds a closed port. A pod that is removed by scaling down waits until it has been removed from the
 // members. With a bucket, a logger also waits for a last backup.
 import type { Logger as PinoLogger } from 'pino';
-import type { LoggerConfig } from '../config.ts';
-import { messageOf } from '../errors.ts';
-import type { ApiClient, WantedMembers } from '../kubernetes/index.ts';
+import type { LoggerConfig } from '../common/config.ts';
+import { messageOf } from '../common/errors.ts';
+import type { ApiClient, WantedMembers } from '../common/kubernetes/index.ts';
+import { type Clock, sleepOn } from '../common/lib/clock.ts';
 import { type LabelKeeper, untilUnrouted } from '../leadership/index.ts';
-import { type Clock, sleepOn } from '../lib/clock.ts';
-import type { Appends, Service } from '../service/index.ts';
+import type { Appends, Service } from '../storage/operations/index.ts';
 import type { Backups } from './backups.ts';
 import type { ReplicationDriver } from './driver/index.ts';
 

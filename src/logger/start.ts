@@ -3,18 +3,15 @@
 
 import { totalmem } from 'node:os';
 import pino from 'pino';
-import { type Access, type ApiMetrics, createApi, knownHosts, loadOtlp } from '../api/index.ts';
-import type { KeepSettings } from '../cleaner/index.ts';
-import { ConfigError, loggerSettings, readConfig, unknownVariables } from '../config.ts';
-import type { BucketStatus } from '../contract/index.ts';
-import { limitGarbage } from '../engine.ts';
-import { createKubernetes, type Kubernetes } from '../kubernetes/index.ts';
-import { createLabelKeeper, reactToRole, reportLabel } from '../leadership/index.ts';
-import { realClock } from '../lib/clock.ts';
-import { jsonLog } from '../lib/json-log.ts';
-import { createInstruments, type Instruments } from '../lib/metrics.ts';
-import { asSettingError, EXIT_SOFTWARE, type Running } from '../lib/program.ts';
-import { StartGrace } from '../lib/start-grace.ts';
+import { ConfigError, loggerSettings, readConfig, unknownVariables } from '../common/config.ts';
+import type { BucketStatus } from '../common/contract/index.ts';
+import { limitGarbage } from '../common/engine.ts';
+import { createKubernetes, type Kubernetes } from '../common/kubernetes/index.ts';
+import { realClock } from '../common/lib/clock.ts';
+import { jsonLog } from '../common/lib/json-log.ts';
+import { createInstruments, type Instruments } from '../common/lib/metrics.ts';
+import { asSettingError, EXIT_SOFTWARE, type Running } from '../common/lib/program.ts';
+import { StartGrace } from '../common/lib/start-grace.ts';
 import {
   adjustLimits,
   budgetOf,
@@ -22,13 +19,16 @@ import {
   plannedMemoryOf,
   retentionWarnings,
   segmentSizeOf,
-} from '../limits.ts';
-import { MemoryBudget } from '../memory/memory-budget.ts';
-import type { HeartbeatThread } from '../peers/index.ts';
-import type { Searches } from '../search/index.ts';
-import type { Audit } from '../security/index.ts';
-import { Operator, randomTopicId, Service } from '../service/index.ts';
-import { VERSION } from '../version.ts';
+} from '../common/limits.ts';
+import { MemoryBudget } from '../common/memory/memory-budget.ts';
+import type { Audit } from '../common/security/index.ts';
+import { VERSION } from '../common/version.ts';
+import type { HeartbeatThread } from '../consensus/peers/index.ts';
+import { type Access, type ApiMetrics, createApi, knownHosts, loadOtlp } from '../interfaces/http/index.ts';
+import { createLabelKeeper, reactToRole, reportLabel } from '../leadership/index.ts';
+import type { Searches } from '../pod-logs/search/index.ts';
+import type { KeepSettings } from '../storage/cleaner/index.ts';
+import { Operator, randomTopicId, Service } from '../storage/operations/index.ts';
 import { accessOf, mayPrint, openingsOf } from './access.ts';
 import { type Agreements, agree } from './agreements/index.ts';
 import { keepSettingsOf } from './agreements/member-settings.ts';

@@ -1,11 +1,11 @@
 // The periodic work of a logger: statistics, the recovery mark, reports, health, the leader's fitness, and configured topics.
 
-import { messageOf } from '../errors.ts';
-import type { Kubernetes } from '../kubernetes/index.ts';
+import { messageOf } from '../common/errors.ts';
+import type { Kubernetes } from '../common/kubernetes/index.ts';
+import { realClock } from '../common/lib/clock.ts';
+import { everySecond, spacedOut } from '../common/lib/periodic.ts';
 import { watchFitness, watchRoute } from '../leadership/index.ts';
-import { realClock } from '../lib/clock.ts';
-import { everySecond, spacedOut } from '../lib/periodic.ts';
-import { keepTopics, type Service } from '../service/index.ts';
+import { keepTopics, type Service } from '../storage/operations/index.ts';
 import type { Agreements } from './agreements/index.ts';
 import type { Cluster, LoggerContext } from './cluster.ts';
 import { agreedTopics } from './declared-topics.ts';

@@ -1,7 +1,7 @@
 // All metrics of the producer. `npm run docs` makes the table in docs/reference/metrics.md from this file.
 import type { RetryReason } from '../client/index.ts';
-import { LOGGER_ERRORS } from '../errors.ts';
-import { type Build, beginAtZero, createInstruments } from '../lib/metrics.ts';
+import { LOGGER_ERRORS } from '../common/errors.ts';
+import { type Build, beginAtZero, createInstruments } from '../common/lib/metrics.ts';
 
 /** An acknowledgement takes a round trip and an fsync, or as long as a failover. */
 const BUCKETS_SECONDS = [0.0005, 0.001, 0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30];

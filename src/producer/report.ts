@@ -1,8 +1,8 @@
 // Reports the producer's progress: log lines at a limited rate, metrics, and readiness.
 import type { Logger as PinoLogger } from 'pino';
 import type { Acknowledgement, ClientError, Retry } from '../client/index.ts';
-import { RateLimitedLog } from '../lib/rate-limited-log.ts';
-import { StartGrace } from '../lib/start-grace.ts';
+import { RateLimitedLog } from '../common/lib/rate-limited-log.ts';
+import { StartGrace } from '../common/lib/start-grace.ts';
 import type { ProducerMetrics } from './metrics.ts';
 import type { Numbering, SeriesReport } from './series.ts';
 

@@ -8,8 +8,8 @@ import {
   type Producer,
   type ReadRecord,
 } from '../client/index.ts';
-import { messageOf } from '../errors.ts';
-import type { Pace } from '../load/index.ts';
+import { messageOf } from '../common/errors.ts';
+import type { Pace } from '../tools/load/index.ts';
 
 export interface SeriesParts {
   readonly producer: Pick<Producer, 'send' | 'resume'> & {

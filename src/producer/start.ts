@@ -1,29 +1,29 @@
 // Starts the producer from its configuration, and stops it.
 import pino, { type Logger as PinoLogger } from 'pino';
-import { PRODUCER_ID_MAX } from '../batch/index.ts';
 import { Producer } from '../client/index.ts';
+import { PRODUCER_ID_MAX } from '../common/batch/index.ts';
 import {
   ConfigError,
   type ProducerConfig,
   producerSettings,
   readConfig,
   unknownVariables,
-} from '../config.ts';
-import { messageOf } from '../errors.ts';
-import { jsonLog } from '../lib/json-log.ts';
-import { startProbes } from '../lib/probes.ts';
-import { asSettingError, EXIT_SOFTWARE, type Running } from '../lib/program.ts';
-import { withoutUserInfo } from '../lib/text.ts';
-import { sendableTokensIn } from '../lib/token-file.ts';
-import { Pace } from '../load/index.ts';
+} from '../common/config.ts';
+import { messageOf } from '../common/errors.ts';
+import { jsonLog } from '../common/lib/json-log.ts';
+import { startProbes } from '../common/lib/probes.ts';
+import { asSettingError, EXIT_SOFTWARE, type Running } from '../common/lib/program.ts';
+import { withoutUserInfo } from '../common/lib/text.ts';
+import { sendableTokensIn } from '../common/lib/token-file.ts';
 import {
   type ConsulTrust,
   consulTrustOf,
   type Followed,
   followFile,
   readAuthorities,
-} from '../security/index.ts';
-import { VERSION } from '../version.ts';
+} from '../common/security/index.ts';
+import { VERSION } from '../common/version.ts';
+import { Pace } from '../tools/load/index.ts';
 import { createProducerMetrics } from './metrics.ts';
 import { Report } from './report.ts';
 import { Numbering, Series } from './series.ts';

@@ -2,9 +2,9 @@
 // a fast clock. The bucket is in memory. Merging, the search index and readers are left out.
 import { setTimeout as sleep, setImmediate as turn } from 'node:timers/promises';
 import { gunzipSync } from 'node:zlib';
-import type { Backup, Store } from '../../src/bucket/index.ts';
-import { sweep } from '../../src/bucket/sweep.ts';
-import { FORMAT } from '../../src/log/index.ts';
+import type { Backup, Store } from '../../src/storage/bucket/index.ts';
+import { sweep } from '../../src/storage/bucket/sweep.ts';
+import { FORMAT } from '../../src/storage/log/index.ts';
 import { leaderIn, URL } from '../support/bucket-leader.ts';
 import { MemoryBucket } from '../support/memory-bucket.ts';
 import type { Report } from './reports.ts';

@@ -1,7 +1,7 @@
 // What retention by topic, compaction and merging cost: the bytes that are written twice, and the memory and the delay of a large rewrite.
 import { setTimeout as sleep } from 'node:timers/promises';
-import { DEFAULT_SIZES } from '../../src/cleaner/index.ts';
 import { LogClient, Producer } from '../../src/client/index.ts';
+import { DEFAULT_SIZES } from '../../src/storage/cleaner/index.ts';
 import { Random } from '../support/random.ts';
 import { type Quantiles, quantiles, round } from './numbers.ts';
 import { Rig } from './rig.ts';

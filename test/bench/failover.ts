@@ -2,7 +2,7 @@
 // last acknowledgement. After all runs, the log is compared with the acknowledged records.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Producer } from '../../src/client/index.ts';
-import { LoadGenerator } from '../../src/load/index.ts';
+import { LoadGenerator } from '../../src/tools/load/index.ts';
 import { eventually } from '../support/eventually.ts';
 import { S3Server } from '../support/s3-server.ts';
 import { type Beside, BusyWork } from './busy-work.ts';

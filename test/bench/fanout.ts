@@ -4,7 +4,7 @@
 import { connect, type Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Producer } from '../../src/client/index.ts';
-import { LOAD_RECORD_BYTES_MIN, LoadGenerator, numberAt } from '../../src/load/index.ts';
+import { LOAD_RECORD_BYTES_MIN, LoadGenerator, numberAt } from '../../src/tools/load/index.ts';
 import { type Quantiles, quantiles } from './numbers.ts';
 import { Rig } from './rig.ts';
 import { measured, type Usage } from './usage.ts';

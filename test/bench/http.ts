@@ -1,7 +1,7 @@
 // Many HTTP clients that send one record per request and wait for each response, without batching. They use
 // plain sockets to leave as much CPU as possible to the loggers.
 import { randomBytes } from 'node:crypto';
-import { Acknowledged, type Checked, Payload, readBack } from '../../src/load/index.ts';
+import { Acknowledged, type Checked, Payload, readBack } from '../../src/tools/load/index.ts';
 import { Caller } from './caller.ts';
 import { type Quantiles, quantiles, round } from './numbers.ts';
 import { Rig } from './rig.ts';

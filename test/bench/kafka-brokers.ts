@@ -6,8 +6,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Kafka, logLevel } from 'kafkajs';
 import { findJava, kafkaJars, run } from '../../scripts/tools/index.ts';
-import { guardChild } from '../../src/stack/child.ts';
-import { freePorts } from '../../src/stack/ports.ts';
+import { guardChild } from '../../src/tools/local-cluster/child.ts';
+import { freePorts } from '../../src/tools/local-cluster/ports.ts';
 import { JVM_OPTIONS as TOOL_OPTIONS } from '../kafka/tool.ts';
 import { eventually } from '../support/eventually.ts';
 

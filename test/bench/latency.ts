@@ -2,7 +2,7 @@
 // fixed rate. At a fixed rate, the time counts from when the record was due. Otherwise a stall would be
 // hidden by the records that were not sent during it.
 import { Producer } from '../../src/client/index.ts';
-import { type Checked, type Load, LoadGenerator } from '../../src/load/index.ts';
+import { type Checked, type Load, LoadGenerator } from '../../src/tools/load/index.ts';
 import { type Quantiles, quantiles } from './numbers.ts';
 import { Rig } from './rig.ts';
 import { measured, type Usage } from './usage.ts';

@@ -1,6 +1,6 @@
 // Measures how a log's length affects appends, reads at the start, at the end and in between, and restarts.
 import { type LogClient, Producer } from '../../src/client/index.ts';
-import { type Checked, LoadGenerator } from '../../src/load/index.ts';
+import { type Checked, LoadGenerator } from '../../src/tools/load/index.ts';
 import { fill, restarted, type Started } from './long-log.ts';
 import { type Quantiles, quantiles, round } from './numbers.ts';
 import { Rig } from './rig.ts';

@@ -1,6 +1,6 @@
 // Fills a log at full speed and restarts its cluster. Measures the time until each logger is ready (serves
 // reads) and until a record is acknowledged. Each start includes starting Node and an election.
-import type { LoadGenerator } from '../../src/load/index.ts';
+import type { LoadGenerator } from '../../src/tools/load/index.ts';
 import { round } from './numbers.ts';
 import type { Rig } from './rig.ts';
 

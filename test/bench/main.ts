@@ -2,8 +2,8 @@
 // one object per run.
 import { join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { PARTITIONS_MAX } from '../../src/limits.ts';
-import { type Checked, LOAD_PRODUCERS_MAX, LOAD_RECORD_BYTES_MIN } from '../../src/load/index.ts';
+import { PARTITIONS_MAX } from '../../src/common/limits.ts';
+import { type Checked, LOAD_PRODUCERS_MAX, LOAD_RECORD_BYTES_MIN } from '../../src/tools/load/index.ts';
 import { lastRelease } from '../support/releases.ts';
 import { backups } from './backups.ts';
 import { bucket } from './bucket.ts';

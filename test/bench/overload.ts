@@ -3,7 +3,7 @@
 // records must be committed in time and be in the log afterwards, and memory must not grow.
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { LogClient } from '../../src/client/index.ts';
-import { originOf, Payload } from '../../src/load/index.ts';
+import { originOf, Payload } from '../../src/tools/load/index.ts';
 import { Caller } from './caller.ts';
 import { type Quantiles, quantiles } from './numbers.ts';
 import { Rig } from './rig.ts';

@@ -6,7 +6,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { LogClient } from '../../src/client/index.ts';
-import type { Checked, LoadGenerator } from '../../src/load/index.ts';
+import type { Checked, LoadGenerator } from '../../src/tools/load/index.ts';
 import { type ConsulCluster, testConsul } from '../support/consul.ts';
 import type { LoggerProcess } from '../support/logger-process.ts';
 import { Loggers } from '../support/loggers.ts';

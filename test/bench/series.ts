@@ -4,7 +4,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
-import { messageOf } from '../../src/errors.ts';
+import { messageOf } from '../../src/common/errors.ts';
 import { median } from './numbers.ts';
 import type { Section } from './page.ts';
 import { ONE_RUN, type Report, reportOf } from './reports.ts';

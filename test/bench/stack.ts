@@ -3,7 +3,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Status } from '../../src/contract/index.ts';
+import type { Status } from '../../src/common/contract/index.ts';
 import { built, imageEnvironment } from './rig.ts';
 
 const START_DEADLINE_MS = 120_000;

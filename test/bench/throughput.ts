@@ -1,7 +1,7 @@
 // One or more producers that send as fast as records are acknowledged and keep their queues full. Several
 // producers share the queue limits.
 import { Producer } from '../../src/client/index.ts';
-import { type Checked, LoadGenerator } from '../../src/load/index.ts';
+import { type Checked, LoadGenerator } from '../../src/tools/load/index.ts';
 import { type Quantiles, quantiles, round } from './numbers.ts';
 import { Rig } from './rig.ts';
 import { measured, type Usage } from './usage.ts';

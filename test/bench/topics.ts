@@ -2,7 +2,7 @@
 // equal share of the topics. Measures the latency of appends, and the leader's memory over the run.
 import { type Consumer, Kafka, logLevel } from 'kafkajs';
 import { LogClient, Producer } from '../../src/client/index.ts';
-import { paced } from '../../src/load/index.ts';
+import { paced } from '../../src/tools/load/index.ts';
 import { eventually } from '../support/eventually.ts';
 import { type Quantiles, quantiles } from './numbers.ts';
 import { Rig } from './rig.ts';

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { before, describe, it, type TestContext } from 'node:test';
 import type { Page } from 'playwright-core';
 import { Producer } from '../../src/client/index.ts';
-import { addressOf } from '../../src/page/view.ts';
+import { addressOf } from '../../src/interfaces/web/view.ts';
 import type { LoggerProcess } from '../support/logger-process.ts';
 import { Loggers } from '../support/loggers.ts';
 import { assertAccessible, has, press, queryOf, search } from './browser.ts';

@@ -4,7 +4,7 @@ import { readFile } from 'node:fs/promises';
 import { describe, it } from 'node:test';
 import { RE2JS } from 're2js';
 import { parse } from 'yaml';
-import type { Settings } from '../../src/shipping/settings.ts';
+import type { Settings } from '../../src/pod-logs/shipping/settings.ts';
 import { adviceFor, MORE_THAN_CLASSES, ONLY_CLASSES } from '../support/excluded-lines.ts';
 import { get, onlyContainer } from '../support/manifests.ts';
 import { chartDirectory, conformityProblems, render, renderText } from '../support/tools.ts';

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { X509Certificate } from 'node:crypto';
 import { describe, it } from 'node:test';
-import { loggerSettings, readConfig } from '../../src/config.ts';
+import { loggerSettings, readConfig } from '../../src/common/config.ts';
 import { environment, find, get, onlyContainer, pods } from '../support/manifests.ts';
 import { lastRelease } from '../support/releases.ts';
 import { chartDirectory, kustomize, type Manifest, manifests, render, runHelm } from '../support/tools.ts';

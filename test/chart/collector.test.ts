@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { describe, it } from 'node:test';
 import { parse } from 'yaml';
-import { BOUNDS } from '../../src/api/bounds.ts';
+import { BOUNDS } from '../../src/interfaces/http/bounds.ts';
 import { get, spec, type Workload } from '../support/manifests.ts';
 import { chartDirectory, conformityProblems, type Manifest, render, renderText } from '../support/tools.ts';
 import { merged, type Values, withBareCollector } from '../support/values.ts';

@@ -6,7 +6,7 @@ import { describe, it } from 'node:test';
 import { Ajv } from 'ajv';
 import { parse } from 'yaml';
 import { composeSchema } from '../../scripts/tools/index.ts';
-import { loggerSettings, producerSettings, readConfig } from '../../src/config.ts';
+import { loggerSettings, producerSettings, readConfig } from '../../src/common/config.ts';
 import { checksHostNames, withListenHosts } from '../../src/logger/listeners.ts';
 import { dockerfile } from '../support/dockerfile.ts';
 import { chartDirectory } from '../support/tools.ts';

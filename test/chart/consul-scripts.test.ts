@@ -17,7 +17,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { findBusybox } from '../../scripts/tools/index.ts';
-import { serverConfig } from '../../src/stack/consul-server.ts';
+import { serverConfig } from '../../src/tools/local-cluster/consul-server.ts';
 import { onlyContainer, spec } from '../support/manifests.ts';
 import { render } from '../support/tools.ts';
 import { OPEN } from '../support/values.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { loggerSettings, readConfig } from '../../src/config.ts';
+import { loggerSettings, readConfig } from '../../src/common/config.ts';
 import {
   environment,
   get,

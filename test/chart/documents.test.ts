@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { globSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { parse } from 'yaml';
-import { entryOf } from '../../src/search/fields/parse.ts';
+import { entryOf } from '../../src/pod-logs/search/fields/parse.ts';
 import { startApi } from '../support/api.ts';
 import { blocksOf } from '../support/connect-guide.ts';
 import { conformityProblems, manifests } from '../support/tools.ts';

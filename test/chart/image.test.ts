@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { describe, it } from 'node:test';
 import { parse } from 'yaml';
-import { loggerSettings, producerSettings } from '../../src/config.ts';
+import { loggerSettings, producerSettings } from '../../src/common/config.ts';
 import { dockerfile, stage } from '../support/dockerfile.ts';
 
 const product = dockerfile.slice(dockerfile.lastIndexOf('\nFROM '));

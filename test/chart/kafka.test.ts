@@ -2,8 +2,8 @@
 // the address that each logger advertises.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { loggerSettings, readConfig } from '../../src/config.ts';
-import { parseHostPort } from '../../src/lib/addresses.ts';
+import { loggerSettings, readConfig } from '../../src/common/config.ts';
+import { parseHostPort } from '../../src/common/lib/addresses.ts';
 import { environment, get, onlyContainer, type Service, spec, type Workload } from '../support/manifests.ts';
 import { type Manifest, type RenderOptions, render } from '../support/tools.ts';
 

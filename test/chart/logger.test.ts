@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { before, describe, it } from 'node:test';
-import { loggerSettings, readConfig } from '../../src/config.ts';
-import { reachableHost } from '../../src/lib/addresses.ts';
+import { loggerSettings, readConfig } from '../../src/common/config.ts';
+import { reachableHost } from '../../src/common/lib/addresses.ts';
 import {
   environment,
   find,

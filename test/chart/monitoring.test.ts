@@ -6,7 +6,7 @@ import { before, describe, it } from 'node:test';
 import { parse } from 'yaml';
 import { metricNames } from '../../scripts/reference.ts';
 import { dashboardFile, renderDashboard, renderMonitoring } from '../../scripts/render.ts';
-import { LOGGER_ERRORS } from '../../src/errors.ts';
+import { LOGGER_ERRORS } from '../../src/common/errors.ts';
 import { find, get, onlyContainer, pods, spec } from '../support/manifests.ts';
 import {
   conformityProblems,

@@ -2,8 +2,8 @@
 // without a cluster.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { loggerSettings } from '../../src/config.ts';
-import { retentionWarnings } from '../../src/limits.ts';
+import { loggerSettings } from '../../src/common/config.ts';
+import { retentionWarnings } from '../../src/common/limits.ts';
 import { chartDirectory, runHelm } from '../support/tools.ts';
 
 async function notes(...parameters: string[]): Promise<string> {

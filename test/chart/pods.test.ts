@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { test } from 'node:test';
 import { parse } from 'yaml';
-import { parseDeclaredTopics } from '../../src/service/index.ts';
+import { parseDeclaredTopics } from '../../src/storage/operations/index.ts';
 import { get } from '../support/manifests.ts';
 import { chartDirectory, conformityProblems, render, runHelm } from '../support/tools.ts';
 import { merged, OPEN } from '../support/values.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { producerSettings, readConfig } from '../../src/config.ts';
+import { producerSettings, readConfig } from '../../src/common/config.ts';
 import { environment, onlyContainer, type Service, spec, type Workload } from '../support/manifests.ts';
 import { type Manifest, render } from '../support/tools.ts';
 

@@ -2,10 +2,10 @@
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { Closing } from '../../src/secrets/closing.ts';
-import { generateSecrets, type Plan, type SecretData } from '../../src/secrets/generate.ts';
-import type { Stored } from '../../src/secrets/stored.ts';
-import { readTokens, type Tokens } from '../../src/security/tokens.ts';
+import { readTokens, type Tokens } from '../../src/common/security/tokens.ts';
+import type { Closing } from '../../src/tools/secrets/closing.ts';
+import { generateSecrets, type Plan, type SecretData } from '../../src/tools/secrets/generate.ts';
+import type { Stored } from '../../src/tools/secrets/stored.ts';
 import type { Manifest } from '../support/tools.ts';
 
 /** The Job's arguments, as Kubernetes expands them in that namespace. */

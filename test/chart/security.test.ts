@@ -5,7 +5,7 @@ import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { before, describe, it } from 'node:test';
 import { parse } from 'yaml';
-import { loggerSettings, producerSettings, readConfig } from '../../src/config.ts';
+import { loggerSettings, producerSettings, readConfig } from '../../src/common/config.ts';
 import {
   environment,
   find,

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { SETTINGS } from '../../src/log/format/topic-settings.ts';
-import { PARTITIONS_MAX, TOPIC_PARTITIONS_MAX } from '../../src/log/index.ts';
-import { checkSettings, parseDeclaredTopics } from '../../src/service/index.ts';
+import { SETTINGS } from '../../src/storage/log/format/topic-settings.ts';
+import { PARTITIONS_MAX, TOPIC_PARTITIONS_MAX } from '../../src/storage/log/index.ts';
+import { checkSettings, parseDeclaredTopics } from '../../src/storage/operations/index.ts';
 import { render } from '../support/tools.ts';
 
 const rendered = async (topics: unknown[]) => render({ values: { logger: { topics } } });

@@ -2,12 +2,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { gzipSync } from 'node:zlib';
-import { versionAt } from '../../src/bucket/backup.ts';
-import { choicesIn, findBackup, listBackups, readBackup } from '../../src/bucket/index.ts';
-import { copyKeyOf } from '../../src/bucket/keys.ts';
-import { sweep } from '../../src/bucket/sweep.ts';
-import { currentLogs } from '../../src/export/saved-log.ts';
-import { FORMAT, FORMAT_MAX } from '../../src/log/index.ts';
+import { currentLogs } from '../../src/pod-logs/export/saved-log.ts';
+import { versionAt } from '../../src/storage/bucket/backup.ts';
+import { choicesIn, findBackup, listBackups, readBackup } from '../../src/storage/bucket/index.ts';
+import { copyKeyOf } from '../../src/storage/bucket/keys.ts';
+import { sweep } from '../../src/storage/bucket/sweep.ts';
+import { FORMAT, FORMAT_MAX } from '../../src/storage/log/index.ts';
 import { leaderIn, URL, valuesIn } from '../support/bucket-leader.ts';
 import { MemoryBucket } from '../support/memory-bucket.ts';
 import { lastRelease } from '../support/releases.ts';

@@ -1,7 +1,7 @@
 // During an upgrade, a search may continue on a logger of another version.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { encodeCursor } from '../../src/search/index.ts';
+import { encodeCursor } from '../../src/pod-logs/search/index.ts';
 import { CURSOR_FORMS } from '../support/cursor-forms.ts';
 import { lastRelease } from '../support/releases.ts';
 

@@ -3,8 +3,8 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { DemoWatcher } from '../../src/stack/demo-watcher.ts';
-import { podLogRequests } from '../../src/stack/pod-logs.ts';
+import { DemoWatcher } from '../../src/tools/local-cluster/demo-watcher.ts';
+import { podLogRequests } from '../../src/tools/local-cluster/pod-logs.ts';
 import { sharedConsul } from '../support/consul.ts';
 import { fixtureLines } from '../support/fixture-lines.ts';
 import { Loggers } from '../support/loggers.ts';

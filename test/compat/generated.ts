@@ -1,9 +1,9 @@
 // Seeded inputs for the differential test. They are made of the stored lines' own words and fields, so that most of them find something.
 import { readFileSync } from 'node:fs';
-import { SOURCE_NAMES } from '../../src/contract/search.ts';
-import { withoutColours } from '../../src/search/fields/colours.ts';
-import { readerOf } from '../../src/search/fields/entry.ts';
-import { entryOf } from '../../src/search/fields/parse.ts';
+import { SOURCE_NAMES } from '../../src/common/contract/search.ts';
+import { withoutColours } from '../../src/pod-logs/search/fields/colours.ts';
+import { readerOf } from '../../src/pod-logs/search/fields/entry.ts';
+import { entryOf } from '../../src/pod-logs/search/fields/parse.ts';
 import { runsOf } from '../support/fixture-lines.ts';
 import type { Random } from '../support/random.ts';
 

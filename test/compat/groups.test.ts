@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import { type GroupCommand, GroupTable } from '../../src/groups/table.ts';
+import { type GroupCommand, GroupTable } from '../../src/storage/groups/table.ts';
 import { joining, SimulatedGroups, WEEK_MS } from '../support/groups.ts';
 import { lastRelease } from '../support/releases.ts';
 

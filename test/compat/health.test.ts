@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { problemsIn } from '../../src/cli/commands/health.ts';
-import { WARNING_CODES } from '../../src/contract/index.ts';
+import { WARNING_CODES } from '../../src/common/contract/index.ts';
 import { startApi } from '../support/api.ts';
 import { runCli } from '../support/cli.ts';
 import { lastRelease } from '../support/releases.ts';

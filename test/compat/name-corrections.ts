@@ -1,10 +1,10 @@
 // The correction to terms on names. See corrections.ts.
-import { readerOf } from '../../src/search/fields/entry.ts';
-import { entryOf } from '../../src/search/fields/parse.ts';
-import { queryOf } from '../../src/search/filter/query.ts';
-import { valueTestOf } from '../../src/search/filter/values.ts';
-import { isOnName } from '../../src/search/hints/sources.ts';
-import { type Term, wantedTermsOf } from '../../src/search/query/syntax.ts';
+import { readerOf } from '../../src/pod-logs/search/fields/entry.ts';
+import { entryOf } from '../../src/pod-logs/search/fields/parse.ts';
+import { queryOf } from '../../src/pod-logs/search/filter/query.ts';
+import { valueTestOf } from '../../src/pod-logs/search/filter/values.ts';
+import { isOnName } from '../../src/pod-logs/search/hints/sources.ts';
+import { type Term, wantedTermsOf } from '../../src/pod-logs/search/query/syntax.ts';
 import { fixtureLines } from '../support/fixture-lines.ts';
 import type { Correction } from './corrections.ts';
 import { AMBIGUOUS_LINES, type Input } from './generated.ts';

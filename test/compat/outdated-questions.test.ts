@@ -4,7 +4,7 @@ import { mkdtempDisposableSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import { stateOf } from '../../src/search/index.ts';
+import { stateOf } from '../../src/pod-logs/search/index.ts';
 import { SEED } from '../support/random.ts';
 import { loggerOf } from '../support/search-engine.ts';
 import { ModelTopic } from '../support/search-model.ts';

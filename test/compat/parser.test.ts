@@ -2,8 +2,8 @@
 // rule changes only what it was meant to change. SEED gives other variations.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { addedNamesOf, readerOf } from '../../src/search/fields/entry.ts';
-import { entryOf } from '../../src/search/fields/parse.ts';
+import { addedNamesOf, readerOf } from '../../src/pod-logs/search/fields/entry.ts';
+import { entryOf } from '../../src/pod-logs/search/fields/parse.ts';
 import { Random, SEED } from '../support/random.ts';
 import { lastRelease } from '../support/releases.ts';
 import { type Difference, KINDS } from './parser/reviewed.ts';

@@ -5,12 +5,12 @@ import { syncBuiltinESMExports } from 'node:module';
 import { dirname } from 'node:path';
 import { test } from 'node:test';
 import timers from 'node:timers/promises';
-import { LoggerError } from '../../src/errors.ts';
-import { HEAD_BYTES, readBlock } from '../../src/search/blocks/block.ts';
-import { PartitionIndex } from '../../src/search/blocks/partition-index.ts';
-import { isOutdated, PARSER_REVISION } from '../../src/search/blocks/revision.ts';
-import { SearchedIndex } from '../../src/search/blocks/searched-index.ts';
-import { givingWay } from '../../src/search/indexer/rebuilder.ts';
+import { LoggerError } from '../../src/common/errors.ts';
+import { HEAD_BYTES, readBlock } from '../../src/pod-logs/search/blocks/block.ts';
+import { PartitionIndex } from '../../src/pod-logs/search/blocks/partition-index.ts';
+import { isOutdated, PARSER_REVISION } from '../../src/pod-logs/search/blocks/revision.ts';
+import { SearchedIndex } from '../../src/pod-logs/search/blocks/searched-index.ts';
+import { givingWay } from '../../src/pod-logs/search/indexer/rebuilder.ts';
 import {
   archived,
   blockFilesOf,

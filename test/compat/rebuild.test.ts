@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 import { test } from 'node:test';
-import { LoggerError } from '../../src/errors.ts';
+import { LoggerError } from '../../src/common/errors.ts';
 import { rows } from '../support/search-engine.ts';
 import {
   AFFECTED,

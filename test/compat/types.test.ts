@@ -57,7 +57,7 @@ test("the client's exports have the members of the last release, and take the sa
   const imports = `import type * as Old from '${index}';\nimport type * as Now from '${join(TODAY.directory, INDEX)}';\n`;
   await writeFile(join(directory, 'checks.ts'), imports + PRELUDE + checks.join('\n'));
   // No import leads the compiler to the declarations that extend Node's types.
-  const include = ['*.ts', join(TODAY.directory, 'src/lib/*.d.ts')];
+  const include = ['*.ts', join(TODAY.directory, 'src/common/lib/*.d.ts')];
   const settings = { extends: join(TODAY.directory, 'tsconfig.json'), include };
   await writeFile(join(directory, 'tsconfig.json'), JSON.stringify(settings));
   const tsc = join(TODAY.directory, 'node_modules/typescript/bin/tsc');

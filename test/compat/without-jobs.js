@@ -1,4 +1,4 @@
-// Preloaded into a logger of any version (`--import`). It edits `Runner` (src/lib/runner.ts) as that loads, from sources or from a bundle,
+// Preloaded into a logger of any version (`--import`). It edits `Runner` (src/common/lib/runner.ts) as that loads, from sources or from a bundle,
 // so that no background job starts. The logger then writes no command for retention, compaction, budgets or backups.
 import { registerHooks } from 'node:module';
 

@@ -2,7 +2,7 @@
 // table goes on.
 import assert from 'node:assert/strict';
 import { after, before, describe } from 'node:test';
-import { fileAt } from '../../src/export/files.ts';
+import { fileAt } from '../../src/pod-logs/export/files.ts';
 import { MAIN, runCli } from '../support/cli.ts';
 import { eventually, Namespace, run } from '../support/cluster.ts';
 import { BUCKET_SECRET, S3_HOST } from '../support/kube-bucket.ts';

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { PATIENCE_MS } from '../../src/contract/pod-states.ts';
+import { PATIENCE_MS } from '../../src/common/contract/pod-states.ts';
 import { runCli } from '../support/cli.ts';
 import { eventually, Namespace } from '../support/cluster.ts';
 import { assertAsPrinted, Lines } from '../support/kube-lines.ts';

@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe } from 'node:test';
 import type { BenchResult } from '../../src/cli/commands/bench.ts';
-import type { Status } from '../../src/contract/index.ts';
+import type { Status } from '../../src/common/contract/index.ts';
 import { runCli, startCli } from '../support/cli.ts';
 import { eventually, run } from '../support/cluster.ts';
 import { nodeFaults } from '../support/kube-lab.ts';

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { S3Server } from '../support/s3-server.ts';
-import { DAY_MS, exportedLog, TABLE } from '../unit/export/table.ts';
+import { DAY_MS, exportedLog, TABLE } from '../unit/pod-logs/export/table.ts';
 import { startDuckdb } from './python.ts';
 
 const PAGE = readFileSync(new URL('../../docs/reference/export.md', import.meta.url), 'utf8');

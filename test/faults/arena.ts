@@ -1,6 +1,6 @@
 // The cluster under test: the chart in its own namespace, with the queries and actions that faults need.
 import assert from 'node:assert/strict';
-import { historyNow } from '../../src/verify/index.ts';
+import { historyNow } from '../../src/tools/verify/index.ts';
 import { eventually, isReady, type Namespace, run } from '../support/cluster.ts';
 import { signalContainer } from '../support/kube-kill.ts';
 import { Lines } from '../support/kube-lines.ts';

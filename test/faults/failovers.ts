@@ -2,7 +2,7 @@
 // a minute, which is too long for percentiles.
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { historyNow } from '../../src/verify/index.ts';
+import { historyNow } from '../../src/tools/verify/index.ts';
 import { eventually } from '../support/cluster.ts';
 import { RECOVERY_MS } from '../support/kube-stack.ts';
 import type { Arena, Placed } from './arena.ts';

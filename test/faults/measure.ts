@@ -3,7 +3,7 @@
 // measured separately, to show what a simple client of the Service experiences.
 import { createReadStream } from 'node:fs';
 import { createInterface } from 'node:readline';
-import type { AppendCall, HistoryLine } from '../../src/verify/index.ts';
+import type { AppendCall, HistoryLine } from '../../src/tools/verify/index.ts';
 
 export interface Measured {
   /**

@@ -1,8 +1,8 @@
 // `page-stream.ts ADDRESS` prints every line that the page's own search code gets from `dlog page` at that address: the stored ones, and
 // then its stream. A browser would keep only the last hundred.
 import { setTimeout as sleep } from 'node:timers/promises';
-import { isEvent } from '../../src/display/pod-lines.ts';
-import { findRows, followRows, slim } from '../../src/page/search/requests.ts';
+import { isEvent } from '../../src/common/display/pod-lines.ts';
+import { findRows, followRows, slim } from '../../src/interfaces/web/search/requests.ts';
 
 const RETRY_MS = 1000;
 const VIEW = { topic: 'pods*', q: '', since: 'all', until: '', order: 'newest' };

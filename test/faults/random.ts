@@ -1,6 +1,6 @@
 // Random faults from a seed: single ones, and pairs that can be combined.
-import { messageOf } from '../../src/errors.ts';
-import { historyNow } from '../../src/verify/index.ts';
+import { messageOf } from '../../src/common/errors.ts';
+import { historyNow } from '../../src/tools/verify/index.ts';
 import type { Random } from '../support/random.ts';
 import type { Arena } from './arena.ts';
 import type { Fault, Strike } from './fault.ts';

@@ -1,5 +1,5 @@
 // The result of one run of a fault.
-import type { Report } from '../../src/verify/index.ts';
+import type { Report } from '../../src/tools/verify/index.ts';
 import type { LineCounts } from '../support/kube-lines.ts';
 import type { Budget } from './budget.ts';
 

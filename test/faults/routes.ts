@@ -3,8 +3,8 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';
-import { EPOCH_ANNOTATION, ROLE_LABEL } from '../../src/kubernetes/index.ts';
-import { historyNow } from '../../src/verify/index.ts';
+import { EPOCH_ANNOTATION, ROLE_LABEL } from '../../src/common/kubernetes/index.ts';
+import { historyNow } from '../../src/tools/verify/index.ts';
 import type { Namespace } from '../support/cluster.ts';
 import { LOGGERS, NAME } from '../support/kube-stack.ts';
 

@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict';
 import { appendFile } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { historyNow, type Report, reportText, verifyFiles } from '../../src/verify/index.ts';
+import { historyNow, type Report, reportText, verifyFiles } from '../../src/tools/verify/index.ts';
 import { assertAsPrinted, type LineCounts } from '../support/kube-lines.ts';
 import type { LoggerPod } from '../support/kube-stack.ts';
 import { type Arena, LOGGER_COUNT } from './arena.ts';

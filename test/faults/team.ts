@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { type AddressInfo, createServer } from 'node:net';
-import { AUDIENCE } from '../../src/contract/rbac.ts';
+import { AUDIENCE } from '../../src/common/contract/rbac.ts';
 import { eventually, Namespace, run } from '../support/cluster.ts';
 import { IMAGE, RECOVERY_MS } from '../support/kube-stack.ts';
 import type { Arena } from './arena.ts';

@@ -6,9 +6,9 @@ import { mkdtemp, readdir, realpath, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { freePorts } from '../../src/stack/ports.ts';
-import { findConsul } from '../../src/stack/tools/consul.ts';
-import { run } from '../../src/stack/tools/tool.ts';
+import { freePorts } from '../../src/tools/local-cluster/ports.ts';
+import { findConsul } from '../../src/tools/local-cluster/tools/consul.ts';
+import { run } from '../../src/tools/local-cluster/tools/tool.ts';
 import {
   assertEveryNumberOnce,
   recordsUpTo,

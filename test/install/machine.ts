@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs';
 import { cp, mkdir, symlink } from 'node:fs/promises';
 import { delimiter, dirname, join } from 'node:path';
 import { promisify } from 'node:util';
-import { cached, run } from '../../src/stack/tools/tool.ts';
+import { cached, run } from '../../src/tools/local-cluster/tools/tool.ts';
 
 export const ROOT = join(import.meta.dirname, '../..');
 const TIMEOUT_MS = 600_000;

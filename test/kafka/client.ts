@@ -12,7 +12,7 @@ import {
   findPython,
   kafkaForPython,
 } from '../../scripts/tools/index.ts';
-import { guardChild } from '../../src/stack/child.ts';
+import { guardChild } from '../../src/tools/local-cluster/child.ts';
 import { eventually } from '../support/eventually.ts';
 
 export type Codec = 'none' | 'gzip' | 'snappy' | 'lz4' | 'zstd';

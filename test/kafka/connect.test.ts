@@ -5,7 +5,7 @@ import { appendFile, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { fileConnectorJar, kafkaJars } from '../../scripts/tools/index.ts';
-import { freePorts } from '../../src/stack/ports.ts';
+import { freePorts } from '../../src/tools/local-cluster/ports.ts';
 import { sharedConsul } from '../support/consul.ts';
 import { eventually } from '../support/eventually.ts';
 import {

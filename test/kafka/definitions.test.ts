@@ -1,4 +1,4 @@
-// Compares src/kafka with Kafka's own client: the tables of fields with its message definitions, and the recorded encodings, which
+// Compares src/interfaces/kafka with Kafka's own client: the tables of fields with its message definitions, and the recorded encodings, which
 // the unit tests use, with what its classes make of the samples now. `node test/kafka/definitions.test.ts --write` records new ones.
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
@@ -6,11 +6,11 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { before, describe, test } from 'node:test';
 import { unzipSync } from 'fflate';
 import { findJava, kafkaClientJar, kafkaJars } from '../../scripts/tools/index.ts';
-import type { Api, Field, Fields } from '../../src/kafka/wire/fields.ts';
-import { APIS, type ApiName } from '../../src/kafka/wire/schema.ts';
+import type { Api, Field, Fields } from '../../src/interfaces/kafka/wire/fields.ts';
+import { APIS, type ApiName } from '../../src/interfaces/kafka/wire/schema.ts';
 import { samples } from '../support/kafka-messages.ts';
 
-const RECORDED = 'test/unit/kafka/wire/java-encodings.txt';
+const RECORDED = 'test/unit/interfaces/kafka/wire/java-encodings.txt';
 const JAVA_TIMEOUT_MS = 120_000;
 
 /** A field in Kafka's message definitions. Ranges of versions are written `2`, `2-5`, `2+` or `none`. */

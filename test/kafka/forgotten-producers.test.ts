@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { LogClient } from '../../src/client/index.ts';
-import { PRODUCERS_MAX } from '../../src/log/tables/producers.ts';
+import { PRODUCERS_MAX } from '../../src/storage/log/tables/producers.ts';
 import { sharedConsul } from '../support/consul.ts';
 import { batchOf } from '../support/kafka-batches.ts';
 import { KafkaClient } from '../support/kafka-client.ts';

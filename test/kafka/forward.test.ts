@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { Consumer, Producer, stringSerializers } from '@platformatic/kafka';
-import { KubeConfig } from '../../src/kubernetes/client-node.ts';
+import { KubeConfig } from '../../src/common/kubernetes/client-node.ts';
 import { Authority, putPair } from '../support/authority.ts';
 import { startCli } from '../support/cli.ts';
 import { sharedConsul } from '../support/consul.ts';

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { Kafka, logLevel, Partitioners } from 'kafkajs';
-import { type HistoryLine, load, reportText } from '../../src/verify/index.ts';
+import { type HistoryLine, load, reportText } from '../../src/tools/verify/index.ts';
 import { sharedConsul } from '../support/consul.ts';
 import { eventually } from '../support/eventually.ts';
 import { textOf, verifyText } from '../support/history.ts';

@@ -12,7 +12,7 @@ import {
   type ReadRow,
   reportText,
   verifyFiles,
-} from '../../src/verify/index.ts';
+} from '../../src/tools/verify/index.ts';
 import { eventually } from '../support/eventually.ts';
 import type { Acknowledged } from './client.ts';
 

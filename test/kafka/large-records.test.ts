@@ -4,8 +4,12 @@ import { hash, randomBytes } from 'node:crypto';
 import { test } from 'node:test';
 import { CompressionTypes, Kafka, logLevel } from 'kafkajs';
 import { LogClient } from '../../src/client/index.ts';
-import { errorCodeIn } from '../../src/kafka/errors.ts';
-import { EXPANDED_MAX_BYTES, KAFKA_RECORDS_PER_BATCH_MAX, MESSAGE_MAX_BYTES } from '../../src/limits.ts';
+import {
+  EXPANDED_MAX_BYTES,
+  KAFKA_RECORDS_PER_BATCH_MAX,
+  MESSAGE_MAX_BYTES,
+} from '../../src/common/limits.ts';
+import { errorCodeIn } from '../../src/interfaces/kafka/errors.ts';
 import { runCli } from '../support/cli.ts';
 import { sharedConsul } from '../support/consul.ts';
 import { eventually } from '../support/eventually.ts';

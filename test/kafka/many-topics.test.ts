@@ -4,7 +4,7 @@ import { type TestContext, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import kafkajs from 'kafkajs';
 import { buildJava, findPython, kafkaForPython } from '../../scripts/tools/index.ts';
-import { PARTITIONS_MAX } from '../../src/limits.ts';
+import { PARTITIONS_MAX } from '../../src/common/limits.ts';
 import { threadsMs } from '../bench/usage.ts';
 import { sharedConsul } from '../support/consul.ts';
 import { eventually } from '../support/eventually.ts';

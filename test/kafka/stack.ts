@@ -1,7 +1,7 @@
 // Three loggers that serve Kafka's clients, and the faults that tests cause.
 import { randomInt } from 'node:crypto';
 import { LogClient } from '../../src/client/index.ts';
-import { isFree, reserve } from '../../src/stack/ports.ts';
+import { isFree, reserve } from '../../src/tools/local-cluster/ports.ts';
 import type { ConsulCluster } from '../support/consul.ts';
 import { LOOPBACK, type LoggerProcess } from '../support/logger-process.ts';
 import { Loggers, type LoggersOptions, type Owner } from '../support/loggers.ts';

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { type AppendCall, fileSink, load, reportText, verifyFiles } from '../../src/verify/index.ts';
+import { type AppendCall, fileSink, load, reportText, verifyFiles } from '../../src/tools/verify/index.ts';
 import { run } from '../support/cluster.ts';
 import { apiCall } from '../support/kube-proxy.ts';
 import { API_PORT, NAME, RECOVERY_MS, type Stack } from '../support/kube-stack.ts';

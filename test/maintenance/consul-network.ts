@@ -16,7 +16,7 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { findBusybox } from '../../scripts/tools/index.ts';
-import { createCertificate } from '../../src/secrets/certificate.ts';
+import { createCertificate } from '../../src/tools/secrets/certificate.ts';
 import { run } from '../support/cluster.ts';
 import { get, onlyContainer, spec } from '../support/manifests.ts';
 import { render } from '../support/tools.ts';

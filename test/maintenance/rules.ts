@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
-import { historyNow } from '../../src/verify/index.ts';
+import { historyNow } from '../../src/tools/verify/index.ts';
 import { runCli } from '../support/cli.ts';
 import { eventually } from '../support/cluster.ts';
 import { assertAsPrinted } from '../support/kube-lines.ts';

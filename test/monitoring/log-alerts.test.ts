@@ -5,7 +5,7 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { viewIn } from '../../src/page/view.ts';
+import { viewIn } from '../../src/interfaces/web/view.ts';
 import { startAlertmanager } from '../support/alertmanager.ts';
 import { rowsOf, send } from '../support/api.ts';
 import { podOf } from '../support/collected-lines.ts';

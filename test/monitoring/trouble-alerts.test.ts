@@ -1,4 +1,4 @@
-// dlog trouble --alertmanager with a real Alertmanager. test/unit/alerts has the rules by which alerts start and end.
+// dlog trouble --alertmanager with a real Alertmanager. test/unit/pod-logs/alerts has the rules by which alerts start and end.
 import assert from 'node:assert/strict';
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -6,11 +6,11 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { parse } from 'yaml';
 import { findAlertmanager } from '../../scripts/tools/index.ts';
-import { ROUNDS } from '../../src/alerts/ledger.ts';
-import { LoggerError } from '../../src/errors.ts';
-import { viewIn } from '../../src/page/view.ts';
-import { Searches } from '../../src/search/index.ts';
-import { freePorts } from '../../src/stack/ports.ts';
+import { LoggerError } from '../../src/common/errors.ts';
+import { viewIn } from '../../src/interfaces/web/view.ts';
+import { ROUNDS } from '../../src/pod-logs/alerts/ledger.ts';
+import { Searches } from '../../src/pod-logs/search/index.ts';
+import { freePorts } from '../../src/tools/local-cluster/ports.ts';
 import { startSender, startStore } from '../support/alert-sender.ts';
 import { SLACK_CONFIG, startAlertmanager, startProgram } from '../support/alertmanager.ts';
 import { rowsOf, send } from '../support/api.ts';

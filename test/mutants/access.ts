@@ -1,37 +1,37 @@
 // Faults that show one namespace's lines to another team, show hidden lines, or let a removed right live on.
 import { mutantsOf, unit } from './faults.ts';
 
-const RIGHTS = 'src/security/rights.ts';
-const IDENTIFY = 'src/security/identify.ts';
-const WALK = 'src/search/scan/walk.ts';
-const PLAN = 'src/search/scan/block-plan.ts';
-const SINCE = 'src/batch/since.ts';
-const LIVING = 'src/security/living-topics.ts';
-const LOGQL = 'src/search/logql/namespaces.ts';
-const QUERY = 'src/search/query/namespaces.ts';
-const LEASE = 'src/security/lease.ts';
-const LIMITED = 'src/service/limited-partition.ts';
-const reviews = unit('security/reviews');
-const living = unit('security/living-topics');
-const namespaces = unit('search/namespaces');
-const limited = unit('search/limited');
-const podStates = unit('search/pod-states');
-const undecided = unit('api/request/undecided');
-const remote = unit('api/request/remote-clusters');
-const recreated = unit('api/request/new-namespace');
+const RIGHTS = 'src/common/security/rights.ts';
+const IDENTIFY = 'src/common/security/identify.ts';
+const WALK = 'src/pod-logs/search/scan/walk.ts';
+const PLAN = 'src/pod-logs/search/scan/block-plan.ts';
+const SINCE = 'src/common/batch/since.ts';
+const LIVING = 'src/common/security/living-topics.ts';
+const LOGQL = 'src/pod-logs/search/logql/namespaces.ts';
+const QUERY = 'src/pod-logs/search/query/namespaces.ts';
+const LEASE = 'src/common/security/lease.ts';
+const LIMITED = 'src/storage/operations/limited-partition.ts';
+const reviews = unit('common/security/reviews');
+const living = unit('common/security/living-topics');
+const namespaces = unit('pod-logs/search/namespaces');
+const limited = unit('pod-logs/search/limited');
+const podStates = unit('pod-logs/search/pod-states');
+const undecided = unit('interfaces/http/request/undecided');
+const remote = unit('interfaces/http/request/remote-clusters');
+const recreated = unit('interfaces/http/request/new-namespace');
 
 export const ACCESS_MUTANTS = mutantsOf({
   "a rule for all topics opens pods' lines": [
-    'src/security/rbac.ts',
+    'src/common/security/rbac.ts',
     '{ role, except: POD_TOPICS }',
     '{ role }',
     reviews,
   ],
   'callers with different rights share an answer about trouble': [
-    'src/api/search/trouble.ts',
+    'src/interfaces/http/search/trouble.ts',
     "'patterns' in scope, topics]",
     "'patterns' in scope]",
-    unit('api/request/kubernetes-access'),
+    unit('interfaces/http/request/kubernetes-access'),
   ],
   'a right is never renewed': [RIGHTS, 'mayRenew && ageMs >= RENEW_MS', 'false', reviews],
   'rights outlive a silent API server': [RIGHTS, "!== 'number' || !isValid", "!== 'number'", reviews],
@@ -42,7 +42,7 @@ export const ACCESS_MUTANTS = mutantsOf({
     reviews,
   ],
   'an alert counts without an undecided namespace': [
-    'src/api/loki/answers.ts',
+    'src/interfaces/http/loki/answers.ts',
     'if (!mayBePartial) queries',
     'if (false) queries',
     undecided,
@@ -77,21 +77,26 @@ export const ACCESS_MUTANTS = mutantsOf({
   'a hint names a field of a late line': [PLAN, 'Math.min(firstLogMs, minMs)', 'firstLogMs', limited],
   'a new team reads late lines of the old one': [SINCE, 'timeMs < sinceMs', 'false', recreated],
   'a new team reads old lines with a later time': [SINCE, 'maxTimestampMs < sinceMs', 'false', recreated],
-  "a team's stream shares its chunks": ['src/api/reading/chunks.ts', 'topic.sinceMs', "''", recreated],
+  "a team's stream shares its chunks": [
+    'src/interfaces/http/reading/chunks.ts',
+    'topic.sinceMs',
+    "''",
+    recreated,
+  ],
   "a team's consumer shares what was read ahead": [
-    'src/kafka/read-ahead.ts',
+    'src/interfaces/kafka/read-ahead.ts',
     'index, sinceMs }',
     'index, none: sinceMs }',
     recreated,
   ],
   'Kafka gives a new team the old lines': [
-    'src/kafka/handlers/partition.ts',
+    'src/interfaces/kafka/handlers/partition.ts',
     'context.permissions.sinceMsOf(topic.name)',
     '0',
     recreated,
   ],
   'a stream outlives its namespace': [
-    'src/security/permissions.ts',
+    'src/common/security/permissions.ts',
     '<= (sinceMs?.get(topic) ?? 0)',
     '>= 0',
     recreated,
@@ -103,50 +108,50 @@ export const ACCESS_MUTANTS = mutantsOf({
     reviews,
   ],
   'a cursor skips a topic that its logger does not have yet': [
-    'src/api/search/scope.ts',
+    'src/interfaces/http/search/scope.ts',
     'unknown.size === 0',
     'true',
-    unit('api/search-topics'),
+    unit('interfaces/http/search-topics'),
   ],
   'a cursor repeats the rows of its last millisecond': [
-    'src/api/search/trackers.ts',
+    'src/interfaces/http/search/trackers.ts',
     'this.#reachedTags.has(tagOf(topic))',
     'false',
-    unit('search/many-topics'),
+    unit('pod-logs/search/many-topics'),
   ],
   'a cursor forgets a topic that is under review': [
-    'src/api/search/extents.ts',
+    'src/interfaces/http/search/extents.ts',
     '=> given?.offsets.has(tagOf(topic))',
     '=> false',
-    unit('search/live-tails'),
+    unit('pod-logs/search/live-tails'),
   ],
   'a cursor starts a topic that joins late at its first record': [
-    'src/api/search/beginning.ts',
+    'src/interfaces/http/search/beginning.ts',
     'hidden.length === 0',
     'true',
-    unit('search/live-tails'),
+    unit('pod-logs/search/live-tails'),
   ],
   'a cursor repeats the topics that are ahead of one that joins late': [
-    'src/api/search/trackers.ts',
+    'src/interfaces/http/search/trackers.ts',
     ' || isAhead(one)',
     '',
-    unit('search/live-tails'),
+    unit('pod-logs/search/live-tails'),
   ],
   'a Kafka connection changes its user': [
-    'src/kafka/sasl.ts',
+    'src/interfaces/kafka/sasl.ts',
     'this.#identity.name !== identity?.name',
     'false',
-    unit('kafka/renewal'),
+    unit('interfaces/kafka/renewal'),
   ],
   "a remote cluster's token works on every route": [IDENTIFY, '&& !takesRemote', '&& false', remote],
   "a remote cluster's lines keep the cluster that they claim": [
-    'src/api/ingest/routes.ts',
+    'src/interfaces/http/ingest/routes.ts',
     'router, cluster)',
     'router)',
     remote,
   ],
   'a local right opens every remote cluster': [
-    'src/security/rbac.ts',
+    'src/common/security/rbac.ts',
     '{ role, topics: POD_TOPICS }',
     "{ role, topics: [...POD_TOPICS, 'remote-pods.*'] }",
     remote,
@@ -194,7 +199,7 @@ export const ACCESS_MUTANTS = mutantsOf({
     LEASE,
     'await ask(), startMs',
     'await ask(), this.#now()',
-    unit('security/lease'),
+    unit('common/security/lease'),
   ],
   "one side of LogQL's operator pins the namespace": [
     LOGQL,
@@ -224,15 +229,15 @@ export const ACCESS_MUTANTS = mutantsOf({
     recreated,
   ],
   'Kafka takes an undecided review for a denial': [
-    'src/kafka/sasl.ts',
+    'src/interfaces/kafka/sasl.ts',
     'if (this.#identity?.undecided?.(need)) throw undecided();',
     '',
     undecided,
   ],
   "a client's SASL message has two tokens": [
-    'src/kafka/credentials.ts',
+    'src/interfaces/kafka/credentials.ts',
     'another === undefined',
     'true',
-    unit('kafka/credentials'),
+    unit('interfaces/kafka/credentials'),
   ],
 });

@@ -1,26 +1,26 @@
 // Faults that make the alert sender end, repeat or lose an alert after a rare failure.
 import { mutantsOf, unit } from './faults.ts';
 
-const ALERT = 'src/alerts/alert.ts';
-const ALERTMANAGER = 'src/alerts/alertmanager.ts';
+const ALERT = 'src/pod-logs/alerts/alert.ts';
+const ALERTMANAGER = 'src/pod-logs/alerts/alertmanager.ts';
 const COMMAND = 'src/cli/commands/alerts.ts';
 const CREDENTIALS = 'src/cli/commands/alerts-credentials.ts';
-const DELIVERY = 'src/alerts/delivery.ts';
-const JOURNAL = 'src/alerts/journal.ts';
-const LEDGER = 'src/alerts/ledger.ts';
-const IDENTITY = 'src/alerts/identity.ts';
-const LEFTOVERS = 'src/alerts/leftovers.ts';
-const LISTS = 'src/alerts/lists.ts';
-const MATCHES = 'src/alerts/matches.ts';
-const SEARCH_ALERTS = 'src/alerts/search-alerts.ts';
-const SEARCHES = 'src/alerts/searches.ts';
-const SELECTION = 'src/alerts/selection.ts';
-const SENDER = 'src/alerts/sender.ts';
+const DELIVERY = 'src/pod-logs/alerts/delivery.ts';
+const JOURNAL = 'src/pod-logs/alerts/journal.ts';
+const LEDGER = 'src/pod-logs/alerts/ledger.ts';
+const IDENTITY = 'src/pod-logs/alerts/identity.ts';
+const LEFTOVERS = 'src/pod-logs/alerts/leftovers.ts';
+const LISTS = 'src/pod-logs/alerts/lists.ts';
+const MATCHES = 'src/pod-logs/alerts/matches.ts';
+const SEARCH_ALERTS = 'src/pod-logs/alerts/search-alerts.ts';
+const SEARCHES = 'src/pod-logs/alerts/searches.ts';
+const SELECTION = 'src/pod-logs/alerts/selection.ts';
+const SENDER = 'src/pod-logs/alerts/sender.ts';
 
-const ledger = unit('alerts/ledger');
-const lists = unit('alerts/lists');
-const sender = unit('alerts/sender');
-const searches = unit('alerts/search-alerts');
+const ledger = unit('pod-logs/alerts/ledger');
+const lists = unit('pod-logs/alerts/lists');
+const sender = unit('pod-logs/alerts/sender');
+const searches = unit('pod-logs/alerts/search-alerts');
 const matches = { tests: ['test/integration/cli/search-alerts.test.ts'] };
 const late = { tests: ['test/integration/cli/late-alerts.test.ts'] };
 const whole = { tests: ['test/integration/cli/alert-sender.test.ts'] };

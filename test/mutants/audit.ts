@@ -1,33 +1,43 @@
 // Faults that let a client forge, erase or hide entries of the audit, or that store what a user has searched for.
 import { mutantsOf, unit } from './faults.ts';
 
-const AUDIT = 'src/security/audit.ts';
-const CHANGES = 'src/service/topic-changes.ts';
-const TRAIL = 'src/security/audit-trail.ts';
+const AUDIT = 'src/common/security/audit.ts';
+const CHANGES = 'src/storage/operations/topic-changes.ts';
+const TRAIL = 'src/common/security/audit-trail.ts';
 const WIRING = 'src/logger/audit.ts';
 const wiring = unit('logger/audit');
-const topic = unit('api/audit-topic');
-const trail = unit('security/audit-trail');
+const topic = unit('interfaces/http/audit-topic');
+const trail = unit('common/security/audit-trail');
 
 export const AUDIT_MUTANTS = mutantsOf({
-  'clients write the audit': ['src/service/ownership.ts', 'if (settings.isAudit)', 'if (false)', topic],
+  'clients write the audit': [
+    'src/storage/operations/ownership.ts',
+    'if (settings.isAudit)',
+    'if (false)',
+    topic,
+  ],
   'an operator shortens the audit': [CHANGES, 'if (!isDeclared) refuseIfAudit(topic);', '', topic],
   "a client's topic passes for the audit": [CHANGES, ' || !isDeclared) throw', ') throw', topic],
-  'a rule for topics opens the audit': ['src/security/permissions.ts', '!this.#readsAudit', 'false', topic],
+  'a rule for topics opens the audit': [
+    'src/common/security/permissions.ts',
+    '!this.#readsAudit',
+    'false',
+    topic,
+  ],
   'a team chooses its name in the audit': [
-    'src/security/reviews.ts',
+    'src/common/security/reviews.ts',
     'subject?.user.startsWith(',
     'Boolean(',
     topic,
   ],
   'a leaked secret is stored again': [
-    'src/security/audit-reads.ts',
+    'src/common/security/audit-reads.ts',
     'withoutText(value, key)',
     'value',
     trail,
   ],
   'anybody can compute the digest of a query': [
-    'src/security/audit-reads.ts',
+    'src/common/security/audit-reads.ts',
     "'sha256', key)",
     "'sha256', '')",
     trail,
@@ -67,5 +77,5 @@ export const AUDIT_MUTANTS = mutantsOf({
   'people behind one account share their audit entries': [TRAIL, 'identity?.requester, ', '', trail],
   'a search hides one from another address': [TRAIL, 'address, result', 'result', trail],
   'a failed search hides a successful one': [TRAIL, 'address, result', 'address', trail],
-  'a prefix selects the audit': ['src/api/search/scope.ts', '!settings.isAudit', 'true', topic],
+  'a prefix selects the audit': ['src/interfaces/http/search/scope.ts', '!settings.isAudit', 'true', topic],
 });

@@ -2,31 +2,36 @@
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: these texts are source code
 import { type Faults, mutantsOf, unit } from './faults.ts';
 
-const BUCKET = 'src/bucket/bucket.ts';
-const SAVER = 'src/bucket/saver.ts';
-const SWEEP = 'src/bucket/sweep.ts';
-const RIVALS = 'src/bucket/rivals.ts';
-const KEYS = 'src/bucket/keys.ts';
+const BUCKET = 'src/storage/bucket/bucket.ts';
+const SAVER = 'src/storage/bucket/saver.ts';
+const SWEEP = 'src/storage/bucket/sweep.ts';
+const RIVALS = 'src/storage/bucket/rivals.ts';
+const KEYS = 'src/storage/bucket/keys.ts';
 
-const rules = unit('bucket/rules');
-const jobs = unit('bucket/jobs');
-const lineage = unit('bucket/lineage');
-const repair = unit('bucket/repair');
-const tidyPlan = unit('bucket/tidy-plan');
-const setbacks = unit('bucket/setbacks');
+const rules = unit('storage/bucket/rules');
+const jobs = unit('storage/bucket/jobs');
+const lineage = unit('storage/bucket/lineage');
+const repair = unit('storage/bucket/repair');
+const tidyPlan = unit('storage/bucket/tidy-plan');
+const setbacks = unit('storage/bucket/setbacks');
 
 const SAVING: Faults = {
-  'a backup may have a hole': ['src/bucket/save.ts', ' || hole !== null', '', rules],
+  'a backup may have a hole': ['src/storage/bucket/save.ts', ' || hole !== null', '', rules],
   'each failed attempt leaves its uploads': [
     SAVER,
     'await this.#writeUnconfirmed(epoch, state.folder);\n    const',
     'const',
     setbacks,
   ],
-  "a backup's list has no bound": ['src/bucket/tidy-plan.ts', 'crowded.add(one);', '', tidyPlan],
-  'each index is deeper than the last': ['src/bucket/tidy.ts', 'isIndex && isAlone', 'false', tidyPlan],
+  "a backup's list has no bound": ['src/storage/bucket/tidy-plan.ts', 'crowded.add(one);', '', tidyPlan],
+  'each index is deeper than the last': [
+    'src/storage/bucket/tidy.ts',
+    'isIndex && isAlone',
+    'false',
+    tidyPlan,
+  ],
   'a damaged block is joined with its neighbours': [
-    'src/bucket/objects.ts',
+    'src/storage/bucket/objects.ts',
     ' && crc32c(part) === block.crc',
     '',
     tidyPlan,
@@ -50,19 +55,19 @@ const SAVING: Faults = {
   'two attempts have the same count': [SAVER, 'this.#attempts += 1;', '', rules],
   'a stamp lacks its epoch': [KEYS, 'String(epoch)', 'String(0)', rules],
   'two objects of a backup have the same key': [
-    'src/bucket/uploads.ts',
+    'src/storage/bucket/uploads.ts',
     '-${this.#keys.length + 1}',
     '-1',
     setbacks,
   ],
   'the partitions of a topic share their objects': [
-    'src/log/partitions/cut.ts',
+    'src/storage/log/partitions/cut.ts',
     '-${partition.index}`',
     '-0`',
     rules,
   ],
   'a partition has the objects of the one that had its number': [
-    'src/log/partitions/cut.ts',
+    'src/storage/log/partitions/cut.ts',
     '`${partition.topicId}-',
     '`${number}-',
     rules,
@@ -121,7 +126,7 @@ const LAST_COPY: Faults = {
     repair,
   ],
   'an earlier backup stands in for a compacted partition': [
-    'src/bucket/stand-in.ts',
+    'src/storage/bucket/stand-in.ts',
     'gapsBelow <= start ?',
     'true ?',
     repair,
@@ -136,13 +141,13 @@ const RESTORING: Faults = {
     rules,
   ],
   'a restore replaces a log that has begun': [
-    'src/replica/predicates.ts',
+    'src/consensus/replica/predicates.ts',
     's.config.seed && s.log.epochs.length === 0',
     's.config.seed',
-    unit('replica/safety'),
+    unit('consensus/replica/safety'),
   ],
   'a restored log continues with the next epoch': [
-    'src/replica/election.ts',
+    'src/consensus/replica/election.ts',
     'forced || restored > 0',
     'forced',
     { mode: 'bucket', seeds: 3 },

@@ -1,14 +1,14 @@
 // The checks on an index block that one logger copies from another. search-index.ts has the faults in when a follower asks for a block.
 import { mutantsOf, unit } from './faults.ts';
 
-const BLOCK = 'src/search/blocks/block.ts';
-const COPIER = 'src/search/indexer/copier.ts';
-const INDEXER = 'src/search/indexer/indexer.ts';
-const REBUILDER = 'src/search/indexer/rebuilder.ts';
+const BLOCK = 'src/pod-logs/search/blocks/block.ts';
+const COPIER = 'src/pod-logs/search/indexer/copier.ts';
+const INDEXER = 'src/pod-logs/search/indexer/indexer.ts';
+const REBUILDER = 'src/pod-logs/search/indexer/rebuilder.ts';
 const TRANSFER = 'src/logger/index-copies.ts';
 
-const blocks = unit('search/copied-blocks');
-const followers = unit('search/followers');
+const blocks = unit('pod-logs/search/copied-blocks');
+const followers = unit('pod-logs/search/followers');
 const transfer = unit('logger/index-copies');
 
 export const BLOCK_COPY_MUTANTS = mutantsOf({

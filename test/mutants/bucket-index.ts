@@ -1,12 +1,12 @@
 // Faults in the search index that is kept in the bucket: a wrong writer, or blocks that describe other records than the log has.
 import { mutantsOf, unit } from './faults.ts';
 
-const BUCKET = 'src/bucket/bucket.ts';
-const OBJECTS = 'src/bucket/index-objects.ts';
-const ARCHIVE = 'src/search/blocks/archive.ts';
-const ARCHIVER = 'src/search/indexer/archiver.ts';
-const objects = unit('bucket/index-objects');
-const archive = unit('search/archive');
+const BUCKET = 'src/storage/bucket/bucket.ts';
+const OBJECTS = 'src/storage/bucket/index-objects.ts';
+const ARCHIVE = 'src/pod-logs/search/blocks/archive.ts';
+const ARCHIVER = 'src/pod-logs/search/indexer/archiver.ts';
+const objects = unit('storage/bucket/index-objects');
+const archive = unit('pod-logs/search/archive');
 
 export const BUCKET_INDEX_MUTANTS = mutantsOf({
   "a restored log uses its original's later index": [

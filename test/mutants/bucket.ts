@@ -1,12 +1,12 @@
 // Faults in saving, deleting and restoring.
 import type { Command, SourceMutant } from './table.ts';
 
-const rules: Command = { tests: ['test/unit/bucket/rules.test.ts'] };
-const withBucket: Command = { tests: ['test/unit/cleaner/with-bucket.test.ts'] };
-const unit: Command = { tests: ['test/unit/bucket/backups.test.ts'] };
+const rules: Command = { tests: ['test/unit/storage/bucket/rules.test.ts'] };
+const withBucket: Command = { tests: ['test/unit/storage/cleaner/with-bucket.test.ts'] };
+const unit: Command = { tests: ['test/unit/storage/bucket/backups.test.ts'] };
 
-const SAVER = 'src/bucket/saver.ts';
-const SWEEP = 'src/bucket/sweep.ts';
+const SAVER = 'src/storage/bucket/saver.ts';
+const SWEEP = 'src/storage/bucket/sweep.ts';
 
 const mutant = (file: string, find: string, replace: string, killedBy = rules): SourceMutant => ({
   file,
@@ -22,15 +22,20 @@ export const BUCKET_MUTANTS: Readonly<Record<string, SourceMutant>> = {
     '',
   ),
   'a backup holds what is not committed': mutant(SAVER, 'replicated.commit < cut.offset', 'false'),
-  'a failed upload is ignored': mutant('src/bucket/uploads.ts', 'this.#failure ??= { error };', '', unit),
+  'a failed upload is ignored': mutant(
+    'src/storage/bucket/uploads.ts',
+    'this.#failure ??= { error };',
+    '',
+    unit,
+  ),
   'a backup takes batches that a pack has replaced': mutant(
-    'src/bucket/save.ts',
+    'src/storage/bucket/save.ts',
     'Math.max(partition.start, partition.packedBelow)',
     'partition.start',
     unit,
   ),
   'a backup takes the batches of an earlier partition with the same number': mutant(
-    'src/bucket/save.ts',
+    'src/storage/bucket/save.ts',
     'if (base < partition.createdAt) continue;',
     '',
     unit,
@@ -44,28 +49,28 @@ export const BUCKET_MUTANTS: Readonly<Record<string, SourceMutant>> = {
   ),
   'the sweep ignores pins': mutant(SWEEP, 'kept.map(keysOf)', '[horizon].map(keysOf)', unit),
   "the log's retention expires records that belong in the bucket": mutant(
-    'src/cleaner/policy.ts',
+    'src/storage/cleaner/policy.ts',
     ' && !hasBucket) return null',
     ') return null',
     withBucket,
   ),
   'compaction skips what is in the bucket': mutant(
-    'src/cleaner/packer.ts',
+    'src/storage/cleaner/packer.ts',
     'if (pack.from > draft.to) {',
     'if (false) {',
-    { tests: ['test/unit/bucket/bucket.test.ts'] },
+    { tests: ['test/unit/storage/bucket/bucket.test.ts'] },
   ),
   'a restored log looks for records on its volume': mutant(
-    'src/log/tables/pack-table.ts',
+    'src/storage/log/tables/pack-table.ts',
     'this.#leaveToBucket(partition, offset, existing.endOf(partition.number, offset));',
     'this.#leaveToBucket(partition, offset, 0);',
     withBucket,
   ),
   'the sweep deletes what a damaged list may name': mutant(SWEEP, 'stamp > unknownUpTo && ', '', {
-    tests: ['test/unit/bucket/setbacks.test.ts'],
+    tests: ['test/unit/storage/bucket/setbacks.test.ts'],
   }),
   'the log is deleted beyond the last backup': mutant(
-    'src/log/tables/pack-table.ts',
+    'src/storage/log/tables/pack-table.ts',
     'offset > this.#bucket.savedBelow',
     'false',
     unit,

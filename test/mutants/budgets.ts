@@ -1,21 +1,21 @@
 // Faults in budgets, and in the topics that are created and deleted on demand.
 import { mutantsOf, unit } from './faults.ts';
 
-const POLICY = 'src/cleaner/policy.ts';
-const BUDGETS = 'src/cleaner/budgets.ts';
-const ALLOWANCES = 'src/cleaner/allowances.ts';
-const TABLE = 'src/log/tables/topic-table.ts';
-const ROUTING = 'src/service/routing.ts';
-const PATTERNS = 'src/service/patterns.ts';
-const OWNERSHIP = 'src/service/ownership.ts';
+const POLICY = 'src/storage/cleaner/policy.ts';
+const BUDGETS = 'src/storage/cleaner/budgets.ts';
+const ALLOWANCES = 'src/storage/cleaner/allowances.ts';
+const TABLE = 'src/storage/log/tables/topic-table.ts';
+const ROUTING = 'src/storage/operations/routing.ts';
+const PATTERNS = 'src/storage/operations/patterns.ts';
+const OWNERSHIP = 'src/storage/operations/ownership.ts';
 
-const patterns = unit('service/patterns');
-const returning = unit('service/returning');
-const firstOffsets = unit('log/tables/first-offset');
-const allowances = unit('cleaner/allowances');
-const room = unit('service/budget-room');
-const budgets = unit('cleaner/budgets');
-const routing = unit('service/routing');
+const patterns = unit('storage/operations/patterns');
+const returning = unit('storage/operations/returning');
+const firstOffsets = unit('storage/log/tables/first-offset');
+const allowances = unit('storage/cleaner/allowances');
+const room = unit('storage/operations/budget-room');
+const budgets = unit('storage/cleaner/budgets');
+const routing = unit('storage/operations/routing');
 
 export const BUDGET_MUTANTS = mutantsOf({
   'a budget cuts below the fair share': [
@@ -27,15 +27,25 @@ export const BUDGET_MUTANTS = mutantsOf({
   'a budget may exceed the log': [POLICY, 'Math.min(budgetBytes, maxBytes)', 'budgetBytes', budgets],
   'an empty budget takes room': [POLICY, 'Math.min(budgetBytes, usedBytes)', 'budgetBytes', budgets],
   'a budget that does not fit is accepted': [
-    'src/service/topic-changes.ts',
+    'src/storage/operations/topic-changes.ts',
     'this.#requireRoomForBudget(name, checked);',
     '{}',
     room,
   ],
-  "a pattern's budget is refused": ['src/service/topic-changes.ts', "pattern !== 'parent'", 'true', room],
-  'allowances are never recorded': ['src/cleaner/expiry.ts', 'commands.push(...records);', '{}', budgets],
+  "a pattern's budget is refused": [
+    'src/storage/operations/topic-changes.ts',
+    "pattern !== 'parent'",
+    'true',
+    room,
+  ],
+  'allowances are never recorded': [
+    'src/storage/cleaner/expiry.ts',
+    'commands.push(...records);',
+    '{}',
+    budgets,
+  ],
   'allowances are never recorded with a bucket': [
-    'src/cleaner/saved-expiry.ts',
+    'src/storage/cleaner/saved-expiry.ts',
     'commands.push(...records);',
     '{}',
     budgets,
@@ -75,32 +85,32 @@ export const BUDGET_MUTANTS = mutantsOf({
     budgets,
   ],
   'a topic in a budget is refused': [
-    'src/cleaner/cleaner.ts',
+    'src/storage/cleaner/cleaner.ts',
     'budgetOwnerOf(topic, committed) !== undefined',
     'false',
     budgets,
   ],
   "a flood in a budget counts towards the log's size": [
-    'src/cleaner/size-expiry.ts',
+    'src/storage/cleaner/size-expiry.ts',
     'share === undefined',
     'true',
     budgets,
   ],
   "the log's size lowers a budget in a bucket": [
-    'src/cleaner/expiry.ts',
+    'src/storage/cleaner/expiry.ts',
     'committed.bucket === null',
     'true',
     budgets,
   ],
   'a budget leaves no room for a flood': [
-    'src/cleaner/cleaner.ts',
+    'src/storage/cleaner/cleaner.ts',
     'FLOOD_ROOM_SHARE = 1 / 8',
     'FLOOD_ROOM_SHARE = 0',
     budgets,
   ],
-  'a budget ignores the bucket': ['src/cleaner/saved-expiry.ts', 'own && givesWay', 'false', budgets],
+  'a budget ignores the bucket': ['src/storage/cleaner/saved-expiry.ts', 'own && givesWay', 'false', budgets],
   'a cut does not say by which budget it went': [
-    'src/cleaner/expiry.ts',
+    'src/storage/cleaner/expiry.ts',
     '...place, offset, asOf',
     '...place, offset',
     'budgetOnItsWay',
@@ -108,7 +118,7 @@ export const BUDGET_MUTANTS = mutantsOf({
   'a cut outlives a raised budget': [TABLE, 'this.#endBudget(topic, offset)', '{}', 'budgetOnItsWay'],
   'a cut outlives a deleted budget': [TABLE, 'this.#endBudget(gone, offset);', '', 'budgetOnItsWay'],
   'a budget needs no format level': [
-    'src/log/format/commands.ts',
+    'src/storage/log/format/commands.ts',
     "name === 'budget.bytes' || ",
     '',
     routing,
@@ -120,7 +130,7 @@ export const BUDGET_MUTANTS = mutantsOf({
     routing,
   ],
   'a declared topic of a budget is deleted': [
-    'src/service/declared-topics.ts',
+    'src/storage/operations/declared-topics.ts',
     ' && !names.has(name)',
     '',
     routing,
@@ -157,19 +167,19 @@ export const BUDGET_MUTANTS = mutantsOf({
     firstOffsets,
   ],
   "a topic that begins above 0 continues its predecessor's runs": [
-    'src/log/segments/topic-runs.ts',
+    'src/storage/log/segments/topic-runs.ts',
     'endOf(known) === batch.offset',
     'batch.offset > 0',
     firstOffsets,
   ],
   'a backup counts each new topic from 0': [
-    'src/bucket/save.ts',
+    'src/storage/bucket/save.ts',
     'next = partition.firstOffset',
     'next = 0',
     firstOffsets,
   ],
   "a pattern overwrites a user's change that is on its way": [
-    'src/service/topic-changes.ts',
+    'src/storage/operations/topic-changes.ts',
     "pattern === 'member' && !former.isGenerated",
     'false',
     patterns,

@@ -1,23 +1,23 @@
 // The conditions of section 9 of docs/internals/proofs.md, and the settings that decide what is kept. A unit test must find each fault.
 import { type Faults, mutantsOf, unit } from './faults.ts';
 
-const TABLE = 'src/log/tables/pack-table.ts';
-const RETENTION = 'src/log/retention.ts';
-const POLICY = 'src/cleaner/policy.ts';
-const EXPIRY = 'src/cleaner/expiry.ts';
-const SAVED = 'src/cleaner/saved-expiry.ts';
-const COMPACTOR = 'src/cleaner/compactor.ts';
-const PASS = 'src/cleaner/pass.ts';
-const CLEANER = 'src/cleaner/cleaner.ts';
-const KEYS = 'src/cleaner/key-map.ts';
+const TABLE = 'src/storage/log/tables/pack-table.ts';
+const RETENTION = 'src/storage/log/retention.ts';
+const POLICY = 'src/storage/cleaner/policy.ts';
+const EXPIRY = 'src/storage/cleaner/expiry.ts';
+const SAVED = 'src/storage/cleaner/saved-expiry.ts';
+const COMPACTOR = 'src/storage/cleaner/compactor.ts';
+const PASS = 'src/storage/cleaner/pass.ts';
+const CLEANER = 'src/storage/cleaner/cleaner.ts';
+const KEYS = 'src/storage/cleaner/key-map.ts';
 
-const table = unit('log/tables/pack-table');
-const reader = unit('log/partitions/partition-reader');
-const retention = unit('cleaner/retention');
-const compaction = unit('cleaner/compaction');
-const withBucket = unit('cleaner/with-bucket');
-const policy = unit('cleaner/policy');
-const keys = unit('cleaner/key-map');
+const table = unit('storage/log/tables/pack-table');
+const reader = unit('storage/log/partitions/partition-reader');
+const retention = unit('storage/cleaner/retention');
+const compaction = unit('storage/cleaner/compaction');
+const withBucket = unit('storage/cleaner/with-bucket');
+const policy = unit('storage/cleaner/policy');
+const keys = unit('storage/cleaner/key-map');
 
 const DELETION: Faults = {
   'a deletion may lie beyond its command': [TABLE, ' || offset > span.base', '', table],
@@ -50,7 +50,7 @@ const DELETION: Faults = {
     reader,
   ],
   'a setting guards the log only once it is committed': [
-    'src/log/tables/topics.ts',
+    'src/storage/log/tables/topics.ts',
     'this.#atEnd.packs.guardsDeletion || ',
     '',
     reader,
@@ -59,7 +59,7 @@ const DELETION: Faults = {
 
 const EXPIRING: Faults = {
   'the settings count as those of the end of the log': [
-    'src/cleaner/parts.ts',
+    'src/storage/cleaner/parts.ts',
     'asOf: replicated.commit',
     'asOf: log.end',
     retention,
@@ -145,7 +145,7 @@ const COMPACTING: Faults = {
     compaction,
   ],
   'a pass continues after a pack that the table has ignored': [
-    'src/cleaner/packer.ts',
+    'src/storage/cleaner/packer.ts',
     '!isStored && ',
     'false && ',
     compaction,

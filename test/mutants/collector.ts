@@ -1,22 +1,22 @@
 // Faults in the collector's queue, its turns, and its decisions about pods.
 import { type Faults, mutantsOf, unit } from './faults.ts';
 
-const COLLECTOR = 'src/collector/collector.ts';
-const PACE = 'src/collector/pace.ts';
-const LISTING = 'src/collector/listing.ts';
-const QUEUE = 'src/collector/queue.ts';
-const STORE = 'src/collector/store.ts';
-const RESERVE = 'src/collector/reserve.ts';
-const DRIVER = 'src/collector/driver.ts';
-const CONSENT = 'src/collector/consent.ts';
-const PODS = 'src/collector/pods.ts';
+const COLLECTOR = 'src/pod-logs/collector/collector.ts';
+const PACE = 'src/pod-logs/collector/pace.ts';
+const LISTING = 'src/pod-logs/collector/listing.ts';
+const QUEUE = 'src/pod-logs/collector/queue.ts';
+const STORE = 'src/pod-logs/collector/store.ts';
+const RESERVE = 'src/pod-logs/collector/reserve.ts';
+const DRIVER = 'src/pod-logs/collector/driver.ts';
+const CONSENT = 'src/pod-logs/collector/consent.ts';
+const PODS = 'src/pod-logs/collector/pods.ts';
 
-const store = unit('collector/store');
-const queue = unit('collector/queue');
-const jobs = unit('collector/deleted-jobs');
-const consent = unit('collector/consent');
-const pods = unit('collector/pods');
-const scenarios = unit('collector/collector');
+const store = unit('pod-logs/collector/store');
+const queue = unit('pod-logs/collector/queue');
+const jobs = unit('pod-logs/collector/deleted-jobs');
+const consent = unit('pod-logs/collector/consent');
+const pods = unit('pod-logs/collector/pods');
+const scenarios = unit('pod-logs/collector/collector');
 const simulation = { tests: ['test/simulation/collector.test.ts'] };
 
 const FAULTS: Faults = {

@@ -1,20 +1,20 @@
 // Answers that lack matches, and do not say so.
 import { mutantsOf, unit } from './faults.ts';
 
-const COVERAGE = 'src/api/search/coverage.ts';
-const BY_TIME = 'src/search/scan/by-time.ts';
-const STATES = 'src/search/scan/pod-states.ts';
+const COVERAGE = 'src/interfaces/http/search/coverage.ts';
+const BY_TIME = 'src/pod-logs/search/scan/by-time.ts';
+const STATES = 'src/pod-logs/search/scan/pod-states.ts';
 
-const states = unit('search/pod-states');
-const endings = unit('api/search-endings');
-const rebuild = unit('search/full-volume');
+const states = unit('pod-logs/search/pod-states');
+const endings = unit('interfaces/http/search-endings');
+const rebuild = unit('pod-logs/search/full-volume');
 
 export const COVERAGE_MUTANTS = mutantsOf({
   'a count that gets no further never ends': [
-    'src/display/continued.ts',
+    'src/common/display/continued.ts',
     ' || setbacks > SETBACKS_MAX',
     '',
-    unit('display/continued'),
+    unit('common/display/continued'),
   ],
   'a count outlasts a given --timeout': [
     'src/cli/arguments.ts',
@@ -29,10 +29,10 @@ export const COVERAGE_MUTANTS = mutantsOf({
     rebuild,
   ],
   'a count that skipped records is complete': [
-    'src/api/search/routes.ts',
+    'src/interfaces/http/search/routes.ts',
     'complete: coverage.complete',
     'complete: scope.gap === null',
-    unit('api/search-cut-short'),
+    unit('interfaces/http/search-cut-short'),
   ],
   'an answer with early rows is complete': [COVERAGE, ' && !lacksRecords', '', rebuild],
   'a search becomes exact again after an early page': [
@@ -45,7 +45,7 @@ export const COVERAGE_MUTANTS = mutantsOf({
   'the first page without a topic is complete': [COVERAGE, " && gap !== 'first'", '', endings],
   'a search without a topic never ends': [COVERAGE, "gap !== 'first'", "gap === 'none'", endings],
   "Loki's lines wait for the index until their timeout": [
-    'src/api/search/run.ts',
+    'src/interfaces/http/search/run.ts',
     'indexWaitMs - elapsedMs',
     'timeoutMs - elapsedMs',
     endings,
@@ -66,13 +66,13 @@ export const COVERAGE_MUTANTS = mutantsOf({
   'the rows of the index trust an imitated state': [STATES, 'mask, codes, UNSURE', 'mask, codes, NO', states],
   'a summary trusts an imitated state': [STATES, 'marks.codes, UNSURE', 'marks.codes, NO', states],
   "a member of a line passes for LogQL's error": [
-    'src/search/logql/row.ts',
+    'src/pod-logs/search/logql/row.ts',
     "name === ERROR ? 'stage' : ",
     '',
     states,
   ],
   'the times of an abandoned round are skipped': [
-    'src/api/search/run.ts',
+    'src/interfaces/http/search/run.ts',
     'this.#rounds.abandon()',
     '{}',
     rebuild,

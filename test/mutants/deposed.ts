@@ -1,12 +1,12 @@
 // Faults that let a logger act as the leader after it was deposed between two awaits.
 import { mutantsOf, unit } from './faults.ts';
 
-const BUCKET = 'src/bucket/bucket.ts';
+const BUCKET = 'src/storage/bucket/bucket.ts';
 const LABELS = 'src/leadership/label-keeper.ts';
 const PLACEMENT = 'src/logger/placement/keeper.ts';
 
 const backups = unit('logger/backups');
-const jobs = unit('bucket/jobs');
+const jobs = unit('storage/bucket/jobs');
 const labels = unit('leadership/label-keeper');
 const placement = unit('logger/placement/keeper');
 

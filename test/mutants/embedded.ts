@@ -1,9 +1,9 @@
 // Faults in embedded fields: an index that contradicts the records, or a message that imitates what a shipper says.
 import { mutantsOf, unit } from './faults.ts';
 
-const FIELDS = 'src/search/fields/embedded.ts';
-const WRITER = 'src/search/indexer/fields-writer.ts';
-const own = unit('search/embedded');
+const FIELDS = 'src/pod-logs/search/fields/embedded.ts';
+const WRITER = 'src/pod-logs/search/indexer/fields-writer.ts';
+const own = unit('pod-logs/search/embedded');
 
 export const EMBEDDED_MUTANTS = mutantsOf({
   'an embedded field without a column is forgotten': [WRITER, 'this.#noteLacking(name)', 'return', own],

@@ -3,34 +3,34 @@ import { type Faults, mutantsOf, unit } from './faults.ts';
 
 const ERASER = 'src/logger/erasure.ts';
 const REQUEST = 'src/logger/erasure-request.ts';
-const SWEEP = 'src/bucket/erasure-sweep.ts';
-const ROWS = 'src/export/erasure.ts';
-const SURVEY = 'src/export/line-survey.ts';
+const SWEEP = 'src/storage/bucket/erasure-sweep.ts';
+const ROWS = 'src/pod-logs/export/erasure.ts';
+const SURVEY = 'src/pod-logs/export/line-survey.ts';
 const COMMAND = 'src/cli/commands/erase.ts';
 const FINDING = 'src/cli/commands/erase-search.ts';
 const MATCHING = 'src/cli/commands/erase-lines.ts';
 const request = unit('logger/erasure-request');
-const origins = unit('bucket/erasure-sweep');
-const index = unit('search/erasure');
+const origins = unit('storage/bucket/erasure-sweep');
+const index = unit('pod-logs/search/erasure');
 const command = unit('cli/commands/erase');
 const matching = unit('cli/commands/erase-lines');
-const cleaner = unit('cleaner/erasure');
-const bucket = unit('bucket/erasure');
-const table = unit('export/erasure');
-const rows = unit('export/line-erasure');
+const cleaner = unit('storage/cleaner/erasure');
+const bucket = unit('storage/bucket/erasure');
+const table = unit('pod-logs/export/erasure');
+const rows = unit('pod-logs/export/line-erasure');
 const logger = unit('logger/erasure');
 
 const lines = unit('logger/erasure-lines');
 
 const FAULTS: Faults = {
   'an erasure leaves expired lines in the first batch': [
-    'src/cleaner/overwriting.ts',
+    'src/storage/cleaner/overwriting.ts',
     'from < start ||',
     '',
     lines,
   ],
   'an erasure of lines continues after another leader': [
-    'src/cleaner/erasure.ts',
+    'src/storage/cleaner/erasure.ts',
     ' || this.#open.epoch !== epoch',
     '',
     lines,
@@ -43,53 +43,73 @@ const FAULTS: Faults = {
   ],
   'an erasure of trimmed records forgets the lines': [REQUEST, 'earlier?.lines &&', 'false &&', lines],
   'an erasure leaves a batch whole': [
-    'src/cleaner/erasure.ts',
+    'src/storage/cleaner/erasure.ts',
     'baseOffsetOf(first) < start',
     'false',
     cleaner,
   ],
   'an erasure takes the first living record': [
-    'src/cleaner/erasure.ts',
+    'src/storage/cleaner/erasure.ts',
     'offset >= start',
     'offset > start',
     cleaner,
   ],
-  'an erasure waits until it pays': ['src/cleaner/reclaim.ts', 'floor >= erasedBelow && ', '', cleaner],
+  'an erasure waits until it pays': [
+    'src/storage/cleaner/reclaim.ts',
+    'floor >= erasedBelow && ',
+    '',
+    cleaner,
+  ],
   'a pack outlasts the start of an erasure': [
-    'src/cleaner/packer.ts',
+    'src/storage/cleaner/packer.ts',
     'erasureIn(log.tables.atEnd)?.id !== erasure?.id',
     'false',
     cleaner,
   ],
   'the progress of one erasure counts for the next': [
-    'src/log/format/erasure.ts',
+    'src/storage/log/format/erasure.ts',
     'progress?.id === request.id && progress',
     'progress',
     cleaner,
   ],
   'an erasure leaves saved segments': [
-    'src/cleaner/reclaim.ts',
+    'src/storage/cleaner/reclaim.ts',
     'due.byAgeBelow, erasedEnd',
     'due.byAgeBelow',
     bucket,
   ],
-  'an erasure leaves shared objects': ['src/bucket/tidy-plan.ts', 'isErased ? all : ', '', bucket],
+  'an erasure leaves shared objects': ['src/storage/bucket/tidy-plan.ts', 'isErased ? all : ', '', bucket],
   'an erasure leaves partial objects': [
-    'src/bucket/tidy-plan.ts',
+    'src/storage/bucket/tidy-plan.ts',
     'parts, isErased(id))',
     'parts, false)',
     bucket,
   ],
-  'an erasure leaves earlier backups': ['src/bucket/bucket.ts', 'erasure ? head : ', '', bucket],
+  'an erasure leaves earlier backups': ['src/storage/bucket/bucket.ts', 'erasure ? head : ', '', bucket],
   'an erasure sweeps before its backup': [
-    'src/bucket/bucket.ts',
+    'src/storage/bucket/bucket.ts',
     'this.#rewrittenId ? this.#erasure : undefined',
     '-2 ? undefined : this.#erasure',
     bucket,
   ],
-  'an erasure leaves files of the table': ['src/export/export.ts', 'await this.#erase();', '', table],
-  'an erasure takes the files of a later topic': ['src/export/saved-log.ts', 'createdAt < at && ', '', table],
-  'an erasure leaves the index': ['src/search/blocks/indexes.ts', '{erasedBelow ? ', '{false ? ', index],
+  'an erasure leaves files of the table': [
+    'src/pod-logs/export/export.ts',
+    'await this.#erase();',
+    '',
+    table,
+  ],
+  'an erasure takes the files of a later topic': [
+    'src/pod-logs/export/saved-log.ts',
+    'createdAt < at && ',
+    '',
+    table,
+  ],
+  'an erasure leaves the index': [
+    'src/pod-logs/search/blocks/indexes.ts',
+    '{erasedBelow ? ',
+    '{false ? ',
+    index,
+  ],
   'an erasure deletes a quarantine too early': [ERASER, " || replicated.catchUp !== 'current'", '', logger],
   'an erasure deletes a later quarantine': [ERASER, '!== String(id)) {', "!== 'never') {", logger],
   'an erasure takes the partitions of pods.shop-2 for pods.shop': [
@@ -117,7 +137,7 @@ const FAULTS: Faults = {
     request,
   ],
   'an erasure takes the files of pods.shop-2 for pods.shop': [
-    'src/export/saved-log.ts',
+    'src/pod-logs/export/saved-log.ts',
     'name === topic &&',
     'topic.startsWith(name) &&',
     table,
@@ -131,13 +151,13 @@ const FAULTS: Faults = {
   'an erasure accepts a mistyped name': [REQUEST, ' && topic.at === 0', ' && false', request],
   'an erasure accepts the audit': [REQUEST, 'stored[0]?.settings.isAudit', 'false', request],
   'an erasure takes expiry for a trim': [
-    'src/log/tables/pack-table.ts',
+    'src/storage/log/tables/pack-table.ts',
     'startAt.asOf === undefined',
     'true',
     request,
   ],
   'an erasure takes a topic that the leader deleted': [
-    'src/log/tables/topic-table.ts',
+    'src/storage/log/tables/topic-table.ts',
     'if (!command.keepsOffsets) ',
     '',
     request,
@@ -152,32 +172,32 @@ const FAULTS: Faults = {
     cleaner,
   ],
   "an erasure does not wait for the bucket's index": [
-    'src/search/host/searches.ts',
+    'src/pod-logs/search/host/searches.ts',
     'this.#index.archiveErasure !== id',
     'false',
     index,
   ],
   "an erasure does not wait for a new leader's index": [ERASER, ' && searches.hasErased(id)', '', logger],
   'an erasure does not look at the index': [
-    'src/search/indexer/indexer.ts',
+    'src/pod-logs/search/indexer/indexer.ts',
     ' && this.#indexes.hasOnly(partitions)',
     '',
     index,
   ],
   'an erasure leaves deleted keys in the index': [
-    'src/search/blocks/indexes.ts',
+    'src/pod-logs/search/blocks/indexes.ts',
     '{keysErasedBy ? ',
     '{false ? ',
     index,
   ],
   'an erasure rebuilds the index before it has applied tombstones': [
-    'src/log/format/erasure.ts',
+    'src/storage/log/format/erasure.ts',
     ' || isUnderWay',
     '',
     cleaner,
   ],
   'an erasure takes the value after a tombstone': [
-    'src/cleaner/tombstones.ts',
+    'src/storage/cleaner/tombstones.ts',
     'get(key) <= offset',
     'get(key) < 0',
     cleaner,
@@ -189,13 +209,13 @@ const FAULTS: Faults = {
     unit('logger/erasure-keys'),
   ],
   'an erasure leaves deleted keys in the bucket': [
-    'src/bucket/saver.ts',
+    'src/storage/bucket/saver.ts',
     'rewrittenBy(erasure, id) > 0',
     'false',
     bucket,
   ],
   'an erasure leaves a shared object below an index': [
-    'src/bucket/erasure.ts',
+    'src/storage/bucket/erasure.ts',
     'isShared(extent.key) || ',
     '',
     bucket,
@@ -237,13 +257,13 @@ const FAULTS: Faults = {
   'an erasure leaves a key whose tombstone has gone': [ROWS, 'living.get(key) < 0', 'false', table],
   'an export trusts a file that came after the erasure': [ROWS, '!known.has(name)', "before === ''", rows],
   'an export that was overtaken leaves erased lines': [
-    'src/export/export.ts',
+    'src/pod-logs/export/export.ts',
     'await this.#erase(true);',
     '',
     rows,
   ],
   'an export removes lines that the bucket still has': [
-    'src/export/saved-log.ts',
+    'src/pod-logs/export/saved-log.ts',
     'this.linesErasedBy(id) === undefined',
     'false',
     rows,

@@ -1,20 +1,20 @@
 // Faults that let a cache keep or use an entry for too long.
 import { mutantsOf, unit } from './faults.ts';
 
-const BLOCKS = 'src/search/blocks/block-cache.ts';
-const FETCHED = 'src/search/blocks/fetched-files.ts';
-const PAUSED = 'src/api/search/paused.ts';
-const PODS = 'src/events/pods.ts';
-const SCHEDULER = 'src/search/thread/scheduler.ts';
-const TROUBLE = 'src/api/search/trouble.ts';
+const BLOCKS = 'src/pod-logs/search/blocks/block-cache.ts';
+const FETCHED = 'src/pod-logs/search/blocks/fetched-files.ts';
+const PAUSED = 'src/interfaces/http/search/paused.ts';
+const PODS = 'src/pod-logs/watcher/pods.ts';
+const SCHEDULER = 'src/pod-logs/search/thread/scheduler.ts';
+const TROUBLE = 'src/interfaces/http/search/trouble.ts';
 const PURGE = 'ttlAutopurge: true';
 
-const blocks = unit('search/blocks/block-cache');
-const fetched = unit('search/blocks/fetched-files');
-const paused = unit('api/search-long');
-const pods = unit('events/pods');
-const scheduler = unit('search/thread/scheduler');
-const trouble = unit('api/search-trouble');
+const blocks = unit('pod-logs/search/blocks/block-cache');
+const fetched = unit('pod-logs/search/blocks/fetched-files');
+const paused = unit('interfaces/http/search-long');
+const pods = unit('pod-logs/watcher/pods');
+const scheduler = unit('pod-logs/search/thread/scheduler');
+const trouble = unit('interfaces/http/search-trouble');
 
 export const EXPIRY_MUTANTS = mutantsOf({
   'expiry: a paused search stays open': [PAUSED, `${PURGE},`, '', paused],
@@ -40,15 +40,15 @@ export const EXPIRY_MUTANTS = mutantsOf({
   'expiry: a trim keeps all blocks': [BLOCKS, 'cache.trim();', 'void cache;', blocks],
   'expiry: the use of a block does not count': [BLOCKS, 'entry.usedMs = performance.now();', '', blocks],
   'expiry: a full cache keeps its entries': [
-    'src/lib/bounded-cache.ts',
+    'src/common/lib/bounded-cache.ts',
     'this.#values.clear();',
     '',
-    unit('lib/bounded-cache'),
+    unit('common/lib/bounded-cache'),
   ],
   'expiry: a repeated warning stays silent': [
-    'src/lib/rate-limited-log.ts',
+    'src/common/lib/rate-limited-log.ts',
     ' && nowMs - last.atMs < REPEAT_AFTER_MS',
     '',
-    unit('lib/rate-limited-log'),
+    unit('common/lib/rate-limited-log'),
   ],
 });

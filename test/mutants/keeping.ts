@@ -1,19 +1,19 @@
 // Faults in what is kept, in the repair of the bucket, and in what the bucket costs.
 import type { Command, SourceMutant } from './table.ts';
 
-const POLICY = 'src/cleaner/policy.ts';
-const BUCKET = 'src/bucket/bucket.ts';
-const SAVER = 'src/bucket/saver.ts';
-const STAND_IN = 'src/bucket/stand-in.ts';
+const POLICY = 'src/storage/cleaner/policy.ts';
+const BUCKET = 'src/storage/bucket/bucket.ts';
+const SAVER = 'src/storage/bucket/saver.ts';
+const STAND_IN = 'src/storage/bucket/stand-in.ts';
 const STORAGE = 'src/logger/storage.ts';
 const MEMBERS = 'src/logger/agreements/member-settings.ts';
-const PACE = 'src/cleaner/pace.ts';
+const PACE = 'src/storage/cleaner/pace.ts';
 
-const policy: Command = { tests: ['test/unit/cleaner/policy.test.ts'] };
+const policy: Command = { tests: ['test/unit/storage/cleaner/policy.test.ts'] };
 const storage: Command = { tests: ['test/unit/logger/storage.test.ts'] };
 const loggers: Command = { tests: ['test/integration/logger/agreed-retention.test.ts'] };
-const repair: Command = { tests: ['test/unit/bucket/repair.test.ts'] };
-const cost: Command = { tests: ['test/unit/bucket/cost.test.ts'] };
+const repair: Command = { tests: ['test/unit/storage/bucket/repair.test.ts'] };
+const cost: Command = { tests: ['test/unit/storage/bucket/cost.test.ts'] };
 
 const FAULTS: Readonly<Record<string, readonly [file: string, find: string, replace: string, by: Command]>> =
   {
@@ -59,19 +59,19 @@ const FAULTS: Readonly<Record<string, readonly [file: string, find: string, repl
     'one member gives the log a bucket': [BUCKET, '!this.#parts.isWanted()', 'false', repair],
     'one member chooses the store': [POLICY, '!others.some(', '![].some(', policy],
     'segments go without a look at the bucket': [
-      'src/bucket/repair.ts',
+      'src/storage/bucket/repair.ts',
       'objects.confirm(bytes)',
       'bytes',
       repair,
     ],
     'segments go although their object is known to be damaged': [
-      'src/bucket/repair.ts',
+      'src/storage/bucket/repair.ts',
       'if (this.#known.has(key)) throw',
       'if (false) throw',
       repair,
     ],
     'segments go beside damage if space is short': [
-      'src/cleaner/reclaim.ts',
+      'src/storage/cleaner/reclaim.ts',
       "error.code === 'bucket-unavailable'",
       'true',
       repair,
@@ -84,13 +84,13 @@ const FAULTS: Readonly<Record<string, readonly [file: string, find: string, repl
       repair,
     ],
     'a backup is not read before it is written': [
-      'src/bucket/backup.ts',
+      'src/storage/bucket/backup.ts',
       'await inTurns(decoding(bytes, () => {}))',
       'await Promise.resolve()',
       repair,
     ],
     'the reader refuses the largest batch': [
-      'src/bucket/extents.ts',
+      'src/storage/bucket/extents.ts',
       'size <= BATCH_MAX_SIZE_BYTES',
       'size <= 2 ** 26',
       repair,
@@ -104,13 +104,13 @@ const FAULTS: Readonly<Record<string, readonly [file: string, find: string, repl
     'an earlier backup stands in for a compacted partition': [STAND_IN, 'gapsBelow <= start', 'true', repair],
     'a logger with another store begins anew there': [SAVER, ' && !isSharedStore()', ' && false', repair],
     'the sweep deletes a lost backup that was put back': [
-      'src/bucket/sweep.ts',
+      'src/storage/bucket/sweep.ts',
       ' && !head.lost?.includes(key)',
       '',
       repair,
     ],
     'expiry downloads a block of which nothing is due': [
-      'src/bucket/reader.ts',
+      'src/storage/bucket/reader.ts',
       '?.firstMs ?? 0',
       '?.depth ?? 0',
       cost,
@@ -123,7 +123,7 @@ const FAULTS: Readonly<Record<string, readonly [file: string, find: string, repl
     ],
     'compaction takes the space of appends': [PACE, 'return !log.isTight && ', 'return ', cost],
     'compaction writes what has not changed': [
-      'src/cleaner/packer.ts',
+      'src/storage/cleaner/packer.ts',
       'order.thin && !joins',
       'false',
       cost,

@@ -4,23 +4,23 @@ import { mutantsOf, unit } from './faults.ts';
 const REQUEST = 'src/logger/erasure-lines.ts';
 const OUTCOME = 'src/logger/erasure-request.ts';
 const ERASER = 'src/logger/erasure.ts';
-const FORMAT = 'src/log/format/erasure.ts';
-const START = 'src/cleaner/erasure.ts';
-const OVERWRITING = 'src/cleaner/overwriting.ts';
-const PACKER = 'src/cleaner/packer.ts';
-const BATCH = 'src/cleaner/erased-batch.ts';
-const STAND_IN = 'src/bucket/stand-in.ts';
-const SWEEP = 'src/bucket/erasure-sweep.ts';
-const EXPORT = 'src/export/export.ts';
-const ROWS = 'src/export/erasure.ts';
-const SURVEY = 'src/export/line-survey.ts';
+const FORMAT = 'src/storage/log/format/erasure.ts';
+const START = 'src/storage/cleaner/erasure.ts';
+const OVERWRITING = 'src/storage/cleaner/overwriting.ts';
+const PACKER = 'src/storage/cleaner/packer.ts';
+const BATCH = 'src/storage/cleaner/erased-batch.ts';
+const STAND_IN = 'src/storage/bucket/stand-in.ts';
+const SWEEP = 'src/storage/bucket/erasure-sweep.ts';
+const EXPORT = 'src/pod-logs/export/export.ts';
+const ROWS = 'src/pod-logs/export/erasure.ts';
+const SURVEY = 'src/pod-logs/export/line-survey.ts';
 
 const lines = unit('logger/erasure-lines');
 const logger = unit('logger/erasure');
-const batch = unit('cleaner/erased-batch');
-const bucket = unit('bucket/line-erasure');
-const origins = unit('bucket/erasure-sweep');
-const table = unit('export/line-erasure');
+const batch = unit('storage/cleaner/erased-batch');
+const bucket = unit('storage/bucket/line-erasure');
+const origins = unit('storage/bucket/erasure-sweep');
+const table = unit('pod-logs/export/line-erasure');
 
 export const LINE_ERASURE_MUTANTS = mutantsOf({
   'line erasure: a partition that does not exist is accepted': [
@@ -253,10 +253,10 @@ export const LINE_ERASURE_MUTANTS = mutantsOf({
     bucket,
   ],
   'line erasure: the backup is not told of it': [
-    'src/bucket/saver.ts',
+    'src/storage/bucket/saver.ts',
     'erasureIn(this.#parts.log.tables.atEnd),',
     '',
-    unit('bucket/repair'),
+    unit('storage/bucket/repair'),
   ],
   'line erasure: an origin with the lines is overlooked': [
     SWEEP,
@@ -272,7 +272,7 @@ export const LINE_ERASURE_MUTANTS = mutantsOf({
   ],
   'line erasure: an origin keeps the objects with the lines': [SWEEP, ', ...topic.lines }', ' }', origins],
   'line erasure: a new file of the table gets the lines': [
-    'src/export/rows.ts',
+    'src/pod-logs/export/rows.ts',
     'if (this.#erased.has(records.offsetAt(place))) continue;',
     '',
     table,

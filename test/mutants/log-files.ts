@@ -1,23 +1,23 @@
 // Faults in how the collector reads a container's log files.
 import { type Faults, mutantsOf, unit } from './faults.ts';
 
-const CONTAINER = 'src/collector/container.ts';
-const ROTATIONS = 'src/collector/rotations.ts';
-const ASSEMBLER = 'src/collector/assembler.ts';
-const UNFINISHED = 'src/collector/unfinished.ts';
-const KEYS = 'src/collector/private-keys.ts';
-const NODE_FILES = 'src/collector/node-files.ts';
-const OPEN_ALL = 'src/collector/open-all.ts';
-const FORMAT = 'src/collector/format.ts';
-const GZIP = 'src/collector/gzip.ts';
-const JOIN = 'src/collector/join.ts';
+const CONTAINER = 'src/pod-logs/collector/container.ts';
+const ROTATIONS = 'src/pod-logs/collector/rotations.ts';
+const ASSEMBLER = 'src/pod-logs/collector/assembler.ts';
+const UNFINISHED = 'src/pod-logs/collector/unfinished.ts';
+const KEYS = 'src/pod-logs/collector/private-keys.ts';
+const NODE_FILES = 'src/pod-logs/collector/node-files.ts';
+const OPEN_ALL = 'src/pod-logs/collector/open-all.ts';
+const FORMAT = 'src/pod-logs/collector/format.ts';
+const GZIP = 'src/pod-logs/collector/gzip.ts';
+const JOIN = 'src/pod-logs/collector/join.ts';
 
-const rotations = unit('collector/rotations');
-const unfinished = unit('collector/unfinished');
-const keys = unit('collector/private-keys');
-const format = unit('collector/format');
-const joining = unit('collector/join');
-const scenarios = unit('collector/collector');
+const rotations = unit('pod-logs/collector/rotations');
+const unfinished = unit('pod-logs/collector/unfinished');
+const keys = unit('pod-logs/collector/private-keys');
+const format = unit('pod-logs/collector/format');
+const joining = unit('pod-logs/collector/join');
+const scenarios = unit('pod-logs/collector/collector');
 const simulation = { tests: ['test/simulation/collector.test.ts'] };
 
 const FAULTS: Faults = {

@@ -1,8 +1,8 @@
 // Faults that lose or misplace rows when the export merges the files of a day.
 import { mutantsOf, unit } from './faults.ts';
 
-const MERGE = 'src/export/merge.ts';
-const merge = unit('export/merge');
+const MERGE = 'src/pod-logs/export/merge.ts';
+const merge = unit('pod-logs/export/merge');
 
 export const MERGED_DAYS_MUTANTS = mutantsOf({
   'a merged day loses the rows that compaction has removed': [

@@ -1,19 +1,19 @@
 // Merging: what readers get back, which records are merged, and what retention does to them.
 import { type Faults, mutantsOf, unit } from './faults.ts';
 
-const MERGED = 'src/batch/originals.ts';
-const MERGING = 'src/cleaner/merging.ts';
-const MERGER = 'src/cleaner/merger.ts';
-const PACKER = 'src/cleaner/packer.ts';
-const POLICY = 'src/cleaner/policy.ts';
-const EXPIRY = 'src/cleaner/expiry.ts';
-const BY_SIZE = 'src/cleaner/size-expiry.ts';
-const BUCKET = 'src/bucket/reader.ts';
+const MERGED = 'src/common/batch/originals.ts';
+const MERGING = 'src/storage/cleaner/merging.ts';
+const MERGER = 'src/storage/cleaner/merger.ts';
+const PACKER = 'src/storage/cleaner/packer.ts';
+const POLICY = 'src/storage/cleaner/policy.ts';
+const EXPIRY = 'src/storage/cleaner/expiry.ts';
+const BY_SIZE = 'src/storage/cleaner/size-expiry.ts';
+const BUCKET = 'src/storage/bucket/reader.ts';
 
-const merged = unit('batch/merged');
-const merger = unit('cleaner/merger');
-const policy = unit('cleaner/policy');
-const bySize = unit('cleaner/size-expiry');
+const merged = unit('common/batch/merged');
+const merger = unit('storage/cleaner/merger');
+const policy = unit('storage/cleaner/policy');
+const bySize = unit('storage/cleaner/size-expiry');
 
 const READING: Faults = {
   'merged batches share one log time': [MERGED, 'logTime: logMs - timeMs', 'logTime: 0', merged],
@@ -27,13 +27,13 @@ const READING: Faults = {
   ],
   'a damaged merged batch gets new CRCs': [MERGED, '!== merged.readUInt32BE(FIELD.crc)', '< 0', merged],
   'readers get merged batches': [
-    'src/log/partitions/stored-partition.ts',
+    'src/storage/log/partitions/stored-partition.ts',
     'stored.length === 1',
     'stored.length === 0',
     'failoverDuringMerging',
   ],
   'a time leads to the start of its merged batch': [
-    'src/log/partitions/partition-reader.ts',
+    'src/storage/log/partitions/partition-reader.ts',
     'isMerged(bytes) ?',
     'false ?',
     merger,
@@ -58,7 +58,7 @@ const CHOOSING: Faults = {
     PACKER,
     'header.baseOffset < draft.to',
     'false',
-    unit('bucket/repair'),
+    unit('storage/bucket/repair'),
   ],
   'a merged batch spans too many offsets': [MERGING, ' || offsets > OFFSETS_MAX', '', merger],
   "topics of Kafka's clients are merged unasked": [MERGER, '|| getsLines(topicId)', '|| true', merger],
@@ -80,10 +80,10 @@ const CHOOSING: Faults = {
     merger,
   ],
   'a merged pack needs no format level': [
-    'src/service/appends.ts',
+    'src/storage/operations/appends.ts',
     'proposeAtLevel(FORMAT_MIN, 1',
     'proposeAtLevel(1, 1',
-    unit('service/raise'),
+    unit('storage/operations/raise'),
   ],
 };
 
@@ -108,10 +108,10 @@ const EXPIRING: Faults = {
     merger,
   ],
   'copies stay although the files are far above their size': [
-    'src/cleaner/reclaim.ts',
+    'src/storage/cleaner/reclaim.ts',
     ' || fill > FILL_MAX',
     '',
-    unit('cleaner/reclaim'),
+    unit('storage/cleaner/reclaim'),
   ],
   'a volume without room keeps all that is within the size': [BY_SIZE, '!log.isTight', 'true', merger],
   'the size of the log takes all up to its newest moved pack': [
@@ -138,36 +138,36 @@ const EXPIRING: Faults = {
 
 const LINES: Faults = {
   'a line loses its labels with a removed record': [
-    'src/batch/thinned.ts',
+    'src/common/batch/thinned.ts',
     'orphan !== null',
     'false',
-    unit('search/records'),
+    unit('pod-logs/search/records'),
   ],
   'a line gets the labels of another key': [
-    'src/batch/lines.ts',
+    'src/common/batch/lines.ts',
     ' || !isAt(bytes, keyFrom, key)',
     '',
-    unit('batch/columns'),
+    unit('common/batch/columns'),
   ],
   'columns take a value with the byte that ends a line': [
-    'src/batch/columns/writer.ts',
+    'src/common/batch/columns/writer.ts',
     '!this.#hasLineEnd()',
     'true',
-    unit('batch/columns'),
+    unit('common/batch/columns'),
   ],
   'a topic of level 7 gets columns': [MERGER, 'pace.share(), usesColumns', 'pace.share(), true', merger],
 };
 
-const WHOLE = 'src/batch/whole.ts';
-const whole = unit('batch/whole');
-const fetching = unit('kafka/handlers/fetch');
+const WHOLE = 'src/common/batch/whole.ts';
+const whole = unit('common/batch/whole');
+const fetching = unit('interfaces/kafka/handlers/fetch');
 
 const READERS: Faults = {
   'rows omit the labels of a line': [
-    'src/service/partition-access.ts',
+    'src/storage/operations/partition-access.ts',
     'await wholeBatches(',
     'await ((plain, ..._: number[]) => plain)(',
-    unit('api/ingest/destinations'),
+    unit('interfaces/http/ingest/destinations'),
   ],
   'consumers get the compression that a logger chose': [
     WHOLE,
@@ -190,7 +190,7 @@ const READERS: Faults = {
   ],
   'a damaged batch of lines gets a new CRC': [WHOLE, '!== crcOf(batch)', '< 0', whole],
   'a response takes memory only for the stored size of its lines': [
-    'src/log/partitions/unpacked-reader.ts',
+    'src/storage/log/partitions/unpacked-reader.ts',
     'batches?.some(changesForConsumers)',
     'false',
     fetching,

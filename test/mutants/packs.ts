@@ -1,17 +1,17 @@
 // Faults in retention by topic and compaction, each with the schedule or the test that must find it.
 import { type Faults, mutantsOf, unit } from './faults.ts';
 
-const TABLE = 'src/log/tables/pack-table.ts';
-const READER = 'src/log/partitions/partition-reader.ts';
-const RETENTION = 'src/log/retention.ts';
-const POLICY = 'src/cleaner/policy.ts';
-const PASS = 'src/cleaner/pass.ts';
-const COMPACTOR = 'src/cleaner/compactor.ts';
+const TABLE = 'src/storage/log/tables/pack-table.ts';
+const READER = 'src/storage/log/partitions/partition-reader.ts';
+const RETENTION = 'src/storage/log/retention.ts';
+const POLICY = 'src/storage/cleaner/policy.ts';
+const PASS = 'src/storage/cleaner/pass.ts';
+const COMPACTOR = 'src/storage/cleaner/compactor.ts';
 
-const table = unit('log/tables/pack-table');
-const log = unit('log/partitions/packed-log');
-const retention = unit('cleaner/retention');
-const compaction = unit('cleaner/compaction');
+const table = unit('storage/log/tables/pack-table');
+const log = unit('storage/log/partitions/packed-log');
+const retention = unit('storage/cleaner/retention');
+const compaction = unit('storage/cleaner/compaction');
 
 const FAULTS: Faults = {
   'a deletion is allowed though records are not packed': [TABLE, 'packedBelow < end || ', '', table],
@@ -37,7 +37,7 @@ const FAULTS: Faults = {
     retention,
   ],
   'a leader fills the volumes of its followers': [
-    'src/log/disk/disk-space.ts',
+    'src/storage/log/disk/disk-space.ts',
     'this.followersCapacityBytes - this.#parts.sizeBytes()',
     'Infinity',
     'smallerFollowers',
@@ -67,21 +67,26 @@ const FAULTS: Faults = {
     'log.first',
     'resetDuringPacking',
   ],
-  'a follower keeps its active segment': ['src/log/segments/content.ts', '!beginsSegment(batch) &&', '', log],
+  'a follower keeps its active segment': [
+    'src/storage/log/segments/content.ts',
+    '!beginsSegment(batch) &&',
+    '',
+    log,
+  ],
   'clients fill the space that packs need': [
-    'src/log/disk/disk-space.ts',
+    'src/storage/log/disk/disk-space.ts',
     'this.#usableBytes - this.headroomBytes',
     'this.#usableBytes',
     log,
   ],
   'packs get none of the reserve': [
-    'src/log/disk/disk-space.ts',
+    'src/storage/log/disk/disk-space.ts',
     'packs: 0.25',
     'packs: 0',
     'retentionOnFullVolumes',
   ],
   'no limit is set to what is kept': [
-    'src/cleaner/cleaner.ts',
+    'src/storage/cleaner/cleaner.ts',
     'exceededAtBytes === null)',
     'true)',
     retention,
@@ -94,7 +99,7 @@ const FAULTS: Faults = {
   ],
   'a topic that is only compacted expires': [POLICY, '!topic.deletes', 'false', retention],
   'the space of other topics costs a topic without settings its packs': [
-    'src/cleaner/size-expiry.ts',
+    'src/storage/cleaner/size-expiry.ts',
     'if (below === 0) return 0;',
     '',
     'shortRetention',
@@ -113,7 +118,7 @@ const FAULTS: Faults = {
     compaction,
   ],
   'a deleted partition is moved for ever': [
-    'src/cleaner/reclaim.ts',
+    'src/storage/cleaner/reclaim.ts',
     'if (to <= from) throw new SupersededError();',
     "if (to <= from) throw new Error('again');",
     'deletionDuringPacking',

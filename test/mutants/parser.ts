@@ -1,14 +1,14 @@
 // Faults in the rules of the parser. Only the comparison with the last releases is asked to find those that change a line's values.
 import { mutantsOf, unit } from './faults.ts';
 
-const PAIRS = 'src/search/fields/pairs.ts';
-const FAILURES = 'src/search/fields/failures.ts';
-const WRITER = 'src/search/indexer/fields-writer.ts';
-const GROUPS = 'src/search/filter/named-groups.ts';
+const PAIRS = 'src/pod-logs/search/fields/pairs.ts';
+const FAILURES = 'src/pod-logs/search/fields/failures.ts';
+const WRITER = 'src/pod-logs/search/indexer/fields-writer.ts';
+const GROUPS = 'src/pod-logs/search/filter/named-groups.ts';
 const compared = { tests: ['test/compat/parser.test.ts'] };
-const corrected = unit('search/corrected');
-const ways = unit('api/ways-in');
-const groups = unit('search/named-groups');
+const corrected = unit('pod-logs/search/corrected');
+const ways = unit('interfaces/http/ways-in');
+const groups = unit('pod-logs/search/named-groups');
 
 export const PARSER_MUTANTS = mutantsOf({
   'parser: a value keeps the space before a bracket': [PAIRS, '.trimEnd()', '', compared],
@@ -22,19 +22,19 @@ export const PARSER_MUTANTS = mutantsOf({
   ],
   'parser: an exception with a key is a measurement': [FAILURES, `(?!\${BUILT_IN}:)`, '', compared],
   "parser: PHP-FPM hides a worker's level": [
-    'src/search/fields/inferred-level.ts',
+    'src/pod-logs/search/fields/inferred-level.ts',
     'if (inner !== null)',
     'if (false)',
     compared,
   ],
   'parser: the frames of a trace give pairs': [
-    'src/search/fields/layers.ts',
+    'src/pod-logs/search/fields/layers.ts',
     'if (frames.length === 0)',
     'if (true)',
     corrected,
   ],
   'parser: a pair without a column slows down the others': [
-    'src/search/blocks/block.ts',
+    'src/pod-logs/search/blocks/block.ts',
     'hashOfEmbedded(field)).parts?.length === 0',
     'hashOfEmbedded(field)).parts?.length === -1',
     corrected,
@@ -52,13 +52,13 @@ export const PARSER_MUTANTS = mutantsOf({
     groups,
   ],
   "parser: a collected line in Kubernetes' format has no level": [
-    'src/search/fields/roles.ts',
+    'src/pod-logs/search/fields/roles.ts',
     'around.isTimeFixed && unstated === null',
     'around.isTimeFixed',
     ways,
   ],
   'parser: a shape gives its level to all lines that state none': [
-    'src/search/indexer/shapes.ts',
+    'src/pod-logs/search/indexer/shapes.ts',
     '!shape.mayBeOfKubernetes ||',
     'true ||',
     ways,

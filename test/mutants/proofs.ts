@@ -1,28 +1,28 @@
 // The conditions of sections 1 to 8 of docs/internals/proofs.md that are neither a named rule nor in table.ts.
 import { type Faults, mutantsOf, unit } from './faults.ts';
 
-const MEMBERS = 'src/replica/members.ts';
-const COMMIT = 'src/replica/commit.ts';
-const RECEIVER = 'src/replica/receiver.ts';
-const LEADERSHIP = 'src/replica/leadership.ts';
-const RECOVER = 'src/log/recovery/recover.ts';
-const TAIL = 'src/log/recovery/tail.ts';
-const OPEN = 'src/log/open-log.ts';
+const MEMBERS = 'src/consensus/replica/members.ts';
+const COMMIT = 'src/consensus/replica/commit.ts';
+const RECEIVER = 'src/consensus/replica/receiver.ts';
+const LEADERSHIP = 'src/consensus/replica/leadership.ts';
+const RECOVER = 'src/storage/log/recovery/recover.ts';
+const TAIL = 'src/storage/log/recovery/tail.ts';
+const OPEN = 'src/storage/log/open-log.ts';
 
-const safety = unit('replica/safety');
-const stories = unit('replica/stories');
-const tail = unit('log/recovery/tail');
-const recovery = unit('log/recovery/recover');
+const safety = unit('consensus/replica/safety');
+const stories = unit('consensus/replica/stories');
+const tail = unit('storage/log/recovery/tail');
+const recovery = unit('storage/log/recovery/recover');
 
 const FAULTS: Faults = {
   'a write of the register does not check its index': [
-    'src/consul/register.ts',
+    'src/consensus/consul/register.ts',
     'Index: seen.index }',
     'Index: seen.index + 1 }',
-    unit('consul/register'),
+    unit('consensus/consul/register'),
   ],
   'a claim that was stored in advance counts while another write replaces it': [
-    'src/replica/predicates.ts',
+    'src/consensus/replica/predicates.ts',
     ' && (!storing || covers(storing.state, promised))',
     '',
     safety,
@@ -73,25 +73,25 @@ const FAULTS: Faults = {
     tail,
   ],
   'a flipped bit makes a sealed segment older': [
-    'src/log/recovery/sealed.ts',
+    'src/storage/log/recovery/sealed.ts',
     '(correctedHeader(bytes, last) ?? last)',
     'last',
     tail,
   ],
   'a promise is answered when one copy has it': [
-    'src/log/disk/state-file.ts',
+    'src/storage/log/disk/state-file.ts',
     'text;\n      await this.#copy();',
     'text;',
-    unit('log/disk/state-file'),
+    unit('storage/log/disk/state-file'),
   ],
   'an upper bound is compared by its end alone': [
-    'src/replica/predicates.ts',
+    'src/consensus/replica/predicates.ts',
     'comparePositions(position, upperBound)',
     'comparePositions(position, upperBound, false)',
     stories,
   ],
   'a promise does not say that its voter is uncertain': [
-    'src/replica/promise.ts',
+    'src/consensus/replica/promise.ts',
     '...newer, ...uncertainty(s) }',
     '...newer }',
     stories,
@@ -109,7 +109,7 @@ const FAULTS: Faults = {
     stories,
   ],
   'the promises of all members are not enough if some are uncertain': [
-    'src/replica/predicates.ts',
+    'src/consensus/replica/predicates.ts',
     'if (votes.length === count) return true;',
     "if (votes.length === count && quorum === 'all') return true;",
     stories,
@@ -149,7 +149,7 @@ const FAULTS: Faults = {
     MEMBERS,
     'leading.change ??= nextChange(s, leading);',
     'leading.change = nextChange(s, leading) ?? leading.change;',
-    unit('replica/leaderless'),
+    unit('consensus/replica/leaderless'),
   ],
   'only the new set must have stored a change of members': [
     MEMBERS,
@@ -170,10 +170,10 @@ const FAULTS: Faults = {
     recovery,
   ],
   'a torn first copy of the state file hides the second': [
-    'src/log/disk/state-file.ts',
+    'src/storage/log/disk/state-file.ts',
     'first ?? parseState(two)',
     'first',
-    unit('log/disk/state-file'),
+    unit('storage/log/disk/state-file'),
   ],
   'a starting process relies on records in the page cache': [
     RECOVER,

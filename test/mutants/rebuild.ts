@@ -1,10 +1,10 @@
 // Each of these removes one condition that protects the index rebuild from a rare failure.
 import { mutantsOf } from './faults.ts';
 
-const REBUILDER = 'src/search/indexer/rebuilder.ts';
-const ARCHIVER = 'src/search/indexer/archiver.ts';
-const INDEX = 'src/search/blocks/partition-index.ts';
-const ENGINE = 'src/search/thread/engine.ts';
+const REBUILDER = 'src/pod-logs/search/indexer/rebuilder.ts';
+const ARCHIVER = 'src/pod-logs/search/indexer/archiver.ts';
+const INDEX = 'src/pod-logs/search/blocks/partition-index.ts';
+const ENGINE = 'src/pod-logs/search/thread/engine.ts';
 const faults = { tests: ['test/compat/rebuild-faults.test.ts'] };
 const rebuild = { tests: ['test/compat/rebuild.test.ts'] };
 
@@ -54,13 +54,13 @@ export const REBUILD_MUTANTS = mutantsOf({
   'rebuild: a draft stays on a full volume': [INDEX, 'removeFile(draft);', '', faults],
   'rebuild: a draft passes for a block': [INDEX, 'path === this.#pathOf(block) && ', '', faults],
   'rebuild: a damaged stamp counts': [
-    'src/search/blocks/revision.ts',
+    'src/pod-logs/search/blocks/revision.ts',
     '? revision : 0',
     '? revision : revision',
     faults,
   ],
   'rebuild: a search reads the replacement of its block': [
-    'src/search/blocks/searched-index.ts',
+    'src/pod-logs/search/blocks/searched-index.ts',
     'this.local.has(block)',
     'true',
     faults,

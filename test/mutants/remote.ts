@@ -3,17 +3,17 @@ import { mutantsOf, unit } from './faults.ts';
 
 const ACCESS = 'src/logger/access.ts';
 const START = 'src/logger/start.ts';
-const FILES = 'src/security/remote-tokens.ts';
-const TOKENS = 'src/security/tokens.ts';
-const RBAC = 'src/security/rbac.ts';
-const ROUTES = 'src/api/ingest/routes.ts';
-const RESOURCE = 'src/api/ingest/otlp/remote.ts';
-const ROUTING = 'src/service/routing.ts';
+const FILES = 'src/common/security/remote-tokens.ts';
+const TOKENS = 'src/common/security/tokens.ts';
+const RBAC = 'src/common/security/rbac.ts';
+const ROUTES = 'src/interfaces/http/ingest/routes.ts';
+const RESOURCE = 'src/interfaces/http/ingest/otlp/remote.ts';
+const ROUTING = 'src/storage/operations/routing.ts';
 const CONNECT = 'src/client/connect.ts';
 
-const api = unit('api/request/remote-clusters');
-const files = unit('security/remote-tokens');
-const routing = unit('service/routing');
+const api = unit('interfaces/http/request/remote-clusters');
+const files = unit('common/security/remote-tokens');
+const routing = unit('storage/operations/routing');
 const logger = { tests: ['test/integration/security/remote-clusters.test.ts'] };
 const distant = { tests: ['test/integration/lib/distant-servers.test.ts'] };
 
@@ -101,7 +101,7 @@ export const REMOTE_MUTANTS = mutantsOf({
     api,
   ],
   'remote: lines in the shared topic are missing without a hint': [
-    'src/api/search/scope.ts',
+    'src/interfaces/http/search/scope.ts',
     '!isRemoteTopic(name) && ',
     '',
     api,
@@ -140,7 +140,7 @@ export const REMOTE_MUTANTS = mutantsOf({
   'distant: a dead address takes the whole deadline': [CONNECT, '0.4 * this.#minMs', 'Infinity', distant],
   'distant: the client lists no addresses': [CONNECT, 'messageOf(reason)', 'reason.message', distant],
   'distant: a peer lists no addresses': [
-    'src/peers/sockets.ts',
+    'src/consensus/peers/sockets.ts',
     'error instanceof AggregateError',
     'false',
     distant,
@@ -152,13 +152,13 @@ export const REMOTE_MUTANTS = mutantsOf({
     distant,
   ],
   'distant: the collector gives up on an address early': [
-    'src/shipping/sender.ts',
+    'src/pod-logs/shipping/sender.ts',
     'Timeout(DISTANT_ATTEMPT_TIMEOUT_MS)',
     'Timeout(250)',
     distant,
   ],
   'distant: the bucket client gives up on an address early': [
-    'src/bucket/s3-clients.ts',
+    'src/storage/bucket/s3-clients.ts',
     'Timeout(DISTANT_ATTEMPT_TIMEOUT_MS)',
     'Timeout(250)',
     distant,

@@ -2,22 +2,22 @@
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: these texts are source code
 import { type Faults, mutantsOf, unit } from './faults.ts';
 
-const ATTEMPT = 'src/api/ingest/repeats/attempt.ts';
-const CONTAINER = 'src/api/ingest/repeats/container.ts';
-const FORWARDER = 'src/api/leader/forwarder.ts';
-const INGEST = 'src/api/ingest/ingest.ts';
-const INHERITED = 'src/api/ingest/repeats/inherited.ts';
-const OTLP = 'src/api/ingest/otlp/index.ts';
-const RECEIPTS = 'src/api/ingest/repeats/receipts.ts';
-const SENDERS = 'src/api/ingest/repeats/senders.ts';
-const SIGNATURE = 'src/api/ingest/repeats/signature.ts';
-const TAILS = 'src/api/ingest/repeats/tails.ts';
+const ATTEMPT = 'src/interfaces/http/ingest/repeats/attempt.ts';
+const CONTAINER = 'src/interfaces/http/ingest/repeats/container.ts';
+const FORWARDER = 'src/interfaces/http/leader/forwarder.ts';
+const INGEST = 'src/interfaces/http/ingest/ingest.ts';
+const INHERITED = 'src/interfaces/http/ingest/repeats/inherited.ts';
+const OTLP = 'src/interfaces/http/ingest/otlp/index.ts';
+const RECEIPTS = 'src/interfaces/http/ingest/repeats/receipts.ts';
+const SENDERS = 'src/interfaces/http/ingest/repeats/senders.ts';
+const SIGNATURE = 'src/interfaces/http/ingest/repeats/signature.ts';
+const TAILS = 'src/interfaces/http/ingest/repeats/tails.ts';
 
-const repeats = unit('api/ingest/repeats');
-const tails = unit('api/ingest/tails');
-const pushes = unit('api/loki/repeats');
-const unnamed = unit('api/ingest/repeats-unnamed');
-const twins = unit('api/ingest/repeats-twins');
+const repeats = unit('interfaces/http/ingest/repeats');
+const tails = unit('interfaces/http/ingest/tails');
+const pushes = unit('interfaces/http/loki/repeats');
+const unnamed = unit('interfaces/http/ingest/repeats-unnamed');
+const twins = unit('interfaces/http/ingest/repeats-twins');
 
 const FAULTS: Faults = {
   'a receipt counts before its commit': [RECEIPTS, 'last.lastOffset >= log.offsets.commit', 'false', repeats],
@@ -47,7 +47,7 @@ const FAULTS: Faults = {
     ATTEMPT,
     'log.offsets.end !== ends[at]',
     'true',
-    unit('api/ingest/destinations'),
+    unit('interfaces/http/ingest/destinations'),
   ],
   'OTLP retries ignore the destination': [INGEST, '${name} ${client}', '${client}', unnamed],
   'OTLP retries ignore the address': [INGEST, '${address} ', '', unnamed],

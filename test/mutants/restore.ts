@@ -1,20 +1,20 @@
 // Faults in choosing a backup, in keeping another log's records, and in backups on demand.
 import type { Command, SourceMutant } from './table.ts';
 
-const lineage: Command = { tests: ['test/unit/bucket/lineage.test.ts'] };
-const firstStart: Command = { tests: ['test/unit/replica/restore.test.ts'] };
+const lineage: Command = { tests: ['test/unit/storage/bucket/lineage.test.ts'] };
+const firstStart: Command = { tests: ['test/unit/consensus/replica/restore.test.ts'] };
 const onDemand: Command = { tests: ['test/unit/logger/backups.test.ts'] };
 
 const following: Command = { tests: ['test/unit/logger/restore.test.ts'] };
 
-const table: Command = { tests: ['test/unit/export/takeovers.test.ts'] };
+const table: Command = { tests: ['test/unit/pod-logs/export/takeovers.test.ts'] };
 
-const EXPORT = 'src/export/export.ts';
-const TAKEOVERS = 'src/export/takeovers.ts';
+const EXPORT = 'src/pod-logs/export/export.ts';
+const TAKEOVERS = 'src/pod-logs/export/takeovers.ts';
 const RESTORE = 'src/logger/restore.ts';
-const LINEAGE = 'src/bucket/lineage.ts';
-const RIVALS = 'src/bucket/rivals.ts';
-const DEPENDENTS = 'src/bucket/dependents.ts';
+const LINEAGE = 'src/storage/bucket/lineage.ts';
+const RIVALS = 'src/storage/bucket/rivals.ts';
+const DEPENDENTS = 'src/storage/bucket/dependents.ts';
 const BACKUPS = 'src/logger/backups.ts';
 
 const mutant = (file: string, find: string, replace: string, killedBy = lineage): SourceMutant => ({
@@ -40,11 +40,11 @@ export const RESTORE_MUTANTS: Readonly<Record<string, SourceMutant>> = {
     'one.timeMs',
   ),
   'later backups forget when their log began': mutant(
-    'src/bucket/saver.ts',
+    'src/storage/bucket/saver.ts',
     'origin, beganMs, sources, milestones',
     'origin, sources, milestones',
   ),
-  'damaged backups count as none': mutant('src/bucket/find.ts', '  if (damage) throw damage;\n', ''),
+  'damaged backups count as none': mutant('src/storage/bucket/find.ts', '  if (damage) throw damage;\n', ''),
   'a log begins empty before the bucket has answered': mutant(
     RESTORE,
     "seed']>> = ",
@@ -58,25 +58,25 @@ export const RESTORE_MUTANTS: Readonly<Record<string, SourceMutant>> = {
     following,
   ),
   'a backup that cannot be fetched counts as none': mutant(
-    'src/bucket/find.ts',
+    'src/storage/bucket/find.ts',
     'if (!isDamage(error)) throw error;\n      damage ??=',
     'if (!isDamage(error)) return null;\n      damage ??=',
     following,
   ),
   'a forgotten source is restored again': mutant(
-    'src/bucket/find.ts',
+    'src/storage/bucket/find.ts',
     'heirs.length === 0',
     'true',
     following,
   ),
   'one restore blocks every backup of a log': mutant(
-    'src/bucket/find.ts',
+    'src/storage/bucket/find.ts',
     'pinned.key === backup',
     'true',
     following,
   ),
   'a leader saves over a rival': mutant(
-    'src/bucket/bucket.ts',
+    'src/storage/bucket/bucket.ts',
     'if (isRivalled) return',
     'if (false) return',
   ),
@@ -94,7 +94,7 @@ export const RESTORE_MUTANTS: Readonly<Record<string, SourceMutant>> = {
   ),
   'a folder that a pin names is not needed': mutant(DEPENDENTS, '[folder, ...sources]', '[folder]'),
   'a logger that finds no backup begins beside one that does': mutant(
-    'src/replica/electorate.ts',
+    'src/consensus/replica/electorate.ts',
     '(s.config.seed?.() ?? null) === null',
     '!s.config.seed',
     firstStart,
@@ -110,7 +110,7 @@ export const RESTORE_MUTANTS: Readonly<Record<string, SourceMutant>> = {
   'a takeover counts for every log': mutant(TAKEOVERS, '({ to }) => to === log', '() => true', table),
   'two logs own the same files': mutant(TAKEOVERS, 'writers.has(from) && to !== log.folder', 'false', table),
   'a log of another name takes a table over': mutant(
-    'src/export/saved-log.ts',
+    'src/pod-logs/export/saved-log.ts',
     'release === this.backup.cluster',
     'true',
     table,

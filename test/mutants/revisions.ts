@@ -1,9 +1,9 @@
 // Faults in the migration of the index: an outdated block that passes for a current one, or a rebuild that loses or repeats work.
 import { mutantsOf, unit } from './faults.ts';
 
-const ARCHIVER = 'src/search/indexer/archiver.ts';
-const BLOCK = 'src/search/blocks/block.ts';
-const ROLLBACK = 'src/search/indexer/rollback.ts';
+const ARCHIVER = 'src/pod-logs/search/indexer/archiver.ts';
+const BLOCK = 'src/pod-logs/search/blocks/block.ts';
+const ROLLBACK = 'src/pod-logs/search/indexer/rollback.ts';
 const versions = { tests: ['test/compat/revisions.test.ts'] };
 const rebuild = { tests: ['test/compat/rebuild.test.ts'] };
 
@@ -15,7 +15,7 @@ export const REVISION_MUTANTS = mutantsOf({
     versions,
   ],
   'a join makes an outdated block current': [
-    'src/search/indexer/block-writer.ts',
+    'src/pod-logs/search/indexer/block-writer.ts',
     ' || isOutdated(block.head)',
     '',
     versions,
@@ -33,7 +33,7 @@ export const REVISION_MUTANTS = mutantsOf({
     versions,
   ],
   'the last release trusts the level of a line with a shape': [
-    'src/search/indexer/block-writer.ts',
+    'src/pod-logs/search/indexer/block-writer.ts',
     'this.#rollback.mark(this.#row);',
     ';',
     versions,
@@ -51,13 +51,13 @@ export const REVISION_MUTANTS = mutantsOf({
     versions,
   ],
   'an exception overrules the level before it': [
-    'src/search/fields/failures.ts',
+    'src/pod-logs/search/fields/failures.ts',
     ' && found.at >= (exception as string).length',
     '',
-    unit('search/corrected'),
+    unit('pod-logs/search/corrected'),
   ],
   'a rebuild brings back an erased block': [
-    'src/search/indexer/rebuilder.ts',
+    'src/pod-logs/search/indexer/rebuilder.ts',
     'if (!index.has(block)) return;\n    const beforeBytes',
     'const beforeBytes',
     rebuild,

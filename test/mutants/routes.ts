@@ -1,7 +1,7 @@
 // Faults in keeping the leader Service on the leader, each with the test that must find it.
 import { type Faults, mutantsOf, unit } from './faults.ts';
 
-const PODS = 'src/kubernetes/pods.ts';
+const PODS = 'src/common/kubernetes/pods.ts';
 const KEEPER = 'src/leadership/label-keeper.ts';
 const ROUTING = 'src/leadership/routing.ts';
 const HANDOVER = 'src/leadership/route-handover.ts';
@@ -49,7 +49,7 @@ const FAULTS: Faults = {
   'route: a leader leaves although all kubelets hang': [ROUTING, '!this.isKubeletSilent', 'true', simulated],
   'route: a fault that follows the leader moves it at full speed': [HANDOVER, '< tenureMs', '< 0', simulated],
   'route: a transfer ignores the Service': [
-    'src/replica/transfer.ts',
+    'src/consensus/replica/transfer.ts',
     'to, preferred)',
     'to, [])',
     simulated,

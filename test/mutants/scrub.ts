@@ -1,8 +1,8 @@
 // Faults in finding and repairing damage.
 import { type Faults, mutantsOf, unit } from './faults.ts';
 
-const CHECK = 'src/log/integrity/segment-check.ts';
-const INTEGRITY = 'src/log/integrity/integrity.ts';
+const CHECK = 'src/storage/log/integrity/segment-check.ts';
+const INTEGRITY = 'src/storage/log/integrity/integrity.ts';
 const SCRUBBER = 'src/logger/scrub/scrubber.ts';
 const FITNESS = 'src/leadership/fitness.ts';
 

@@ -1,17 +1,22 @@
 // Faults that make an answer depend on the index, or on the logger that a block was copied from.
 import { mutantsOf, unit } from './faults.ts';
 
-const CANDIDATES = 'src/search/scan/candidates.ts';
-const COPIER = 'src/search/indexer/copier.ts';
-const TAILS = 'src/search/indexer/tails.ts';
-const SLOTS = 'src/search/summaries/slots.ts';
-const SUMMARY = 'src/search/summaries/summary.ts';
+const CANDIDATES = 'src/pod-logs/search/scan/candidates.ts';
+const COPIER = 'src/pod-logs/search/indexer/copier.ts';
+const TAILS = 'src/pod-logs/search/indexer/tails.ts';
+const SLOTS = 'src/pod-logs/search/summaries/slots.ts';
+const SUMMARY = 'src/pod-logs/search/summaries/summary.ts';
 
-const periods = unit('search/periods');
-const followers = unit('search/followers');
-const copies = unit('search/copied-blocks');
+const periods = unit('pod-logs/search/periods');
+const followers = unit('pod-logs/search/followers');
+const copies = unit('pod-logs/search/copied-blocks');
 const askedWith = (field: string) =>
-  [COPIER, 'nameOf(partition)', `nameOf({ ...partition, ${field} })`, unit('search/copier')] as const;
+  [
+    COPIER,
+    'nameOf(partition)',
+    `nameOf({ ...partition, ${field} })`,
+    unit('pod-logs/search/copier'),
+  ] as const;
 
 export const INDEX_MUTANTS = mutantsOf({
   'copy: a block is asked for under its name from before an erasure': askedWith('erasedBelow: 0'),

@@ -5,21 +5,21 @@ import type { SourceMutant } from './table.ts';
 
 type Faults = Readonly<Record<string, readonly [file: string, find: string, replace: string]>>;
 
-const ACCESS = 'src/service/partition-access.ts';
-const TOPICS = 'src/service/topics.ts';
-const CHANGES = 'src/service/topic-changes.ts';
-const WAITERS = 'src/service/waiters.ts';
+const ACCESS = 'src/storage/operations/partition-access.ts';
+const TOPICS = 'src/storage/operations/topics.ts';
+const CHANGES = 'src/storage/operations/topic-changes.ts';
+const WAITERS = 'src/storage/operations/waiters.ts';
 const PROPOSALS = 'src/logger/driver/proposals.ts';
-const TOPIC_TABLE = 'src/log/tables/topics.ts';
-const PRODUCERS = 'src/log/tables/producers.ts';
-const TABLES = 'src/log/tables/tables.ts';
-const READER = 'src/log/partitions/unpacked-reader.ts';
-const FETCH = 'src/kafka/handlers/fetch.ts';
-const FETCH_PARTITIONS = 'src/kafka/handlers/fetch-partitions.ts';
-const OFFSETS = 'src/kafka/handlers/offsets.ts';
-const GROUP_TABLE = 'src/groups/table.ts';
-const RECOVERY = 'src/log/recovery/recover.ts';
-const GROUP_ACCESS = 'src/service/group-access.ts';
+const TOPIC_TABLE = 'src/storage/log/tables/topics.ts';
+const PRODUCERS = 'src/storage/log/tables/producers.ts';
+const TABLES = 'src/storage/log/tables/tables.ts';
+const READER = 'src/storage/log/partitions/unpacked-reader.ts';
+const FETCH = 'src/interfaces/kafka/handlers/fetch.ts';
+const FETCH_PARTITIONS = 'src/interfaces/kafka/handlers/fetch-partitions.ts';
+const OFFSETS = 'src/interfaces/kafka/handlers/offsets.ts';
+const GROUP_TABLE = 'src/storage/groups/table.ts';
+const RECOVERY = 'src/storage/log/recovery/recover.ts';
+const GROUP_ACCESS = 'src/storage/operations/group-access.ts';
 
 /** A topic's offset stands for the log's, or the reverse. */
 const WRONG_OFFSET: Faults = {
@@ -90,17 +90,17 @@ const WRONG_OFFSET: Faults = {
     'return createdAt >= -1 ?',
   ],
   'the run before the first command has a topic offset for its length': [
-    'src/log/segments/topic-runs.ts',
+    'src/storage/log/segments/topic-runs.ts',
     'count: baseOffset - base,',
     'count: topicOffset + 1,',
   ],
   'a snapshot has log offsets for the batches of producers': [
-    'src/log/tables/snapshot.ts',
+    'src/storage/log/tables/snapshot.ts',
     'writeLong(bytes, batch.topicOffset, at + 24)',
     'writeLong(bytes, batch.offset, at + 24)',
   ],
   "the last epoch ends at the log's end": [
-    'src/service/partition-access.ts',
+    'src/storage/operations/partition-access.ts',
     '{ epoch, end: this.offsets.end }',
     '{ epoch, end: this.#parts.log.end }',
   ],
@@ -124,7 +124,7 @@ const TOO_EARLY: Faults = {
     'if (end < 0) await',
   ],
   'a command is acknowledged when it is appended': [
-    'src/service/appends.ts',
+    'src/storage/operations/appends.ts',
     'await this.#proposeAtLevel(level, commands.length, (timeMs) => encodeCommands(commands, timeMs));',
     'this.#proposeAtLevel(level, commands.length, (timeMs) => encodeCommands(commands, timeMs)).catch(() => {});',
   ],
@@ -184,7 +184,7 @@ const TOO_EARLY: Faults = {
     'if (commit < 0 * ((await',
   ],
   'the groups are those at the end of the log': [
-    'src/service/groups.ts',
+    'src/storage/operations/groups.ts',
     'log.tables.committed.groups',
     'log.tables.atEnd.groups',
   ],
@@ -209,22 +209,22 @@ const TOO_EARLY: Faults = {
     'await Promise.resolve().then(',
   ],
   'a read on a replaced leader is refused for good': [
-    'src/service/certainty.ts',
+    'src/storage/operations/certainty.ts',
     'return await replicated.confirmLeadership().catch(asNotReady);',
     'return;',
   ],
   'a new leader finds a time at its old commit': [
-    'src/service/partition-access.ts',
+    'src/storage/operations/partition-access.ts',
     '    await caughtUp(this.#parts);\n    return Math.min',
     '    return Math.min',
   ],
   'readers are woken by a deletion that is not committed': [
-    'src/service/waiters.ts',
+    'src/storage/operations/waiters.ts',
     'if (this.#topics.committed.numbered(number)?.id === id)',
     'if (this.#topics.numbered(number)?.id === id)',
   ],
   'a member joins before that is committed': [
-    'src/groups/consumer-group.ts',
+    'src/storage/groups/consumer-group.ts',
     '    await this.#store();\n    // A member',
     '    this.#store().catch(() => {});\n    // A member',
   ],
@@ -233,7 +233,7 @@ const TOO_EARLY: Faults = {
 /** The tables are taken at the wrong position for a reset, a truncation or a restart. */
 const WRONG_POSITION: Faults = {
   "a follower is reset with the tables of the leader's end": [
-    'src/log/durable-log.ts',
+    'src/storage/log/durable-log.ts',
     'return tables.snapshot',
     'return content.tables.snapshot',
   ],
@@ -249,19 +249,23 @@ const WRONG_POSITION: Faults = {
     '    this.#committed = table.copy();\n    this.#pending',
     '    this.#pending',
   ],
-  'a truncation keeps the topics': ['src/log/segments/content.ts', 'this.tables.topics.truncate(end);', ''],
+  'a truncation keeps the topics': [
+    'src/storage/log/segments/content.ts',
+    'this.tables.topics.truncate(end);',
+    '',
+  ],
   'a truncation drops the last change that should stay': [
     TOPIC_TABLE,
     'change.end <= end',
     'change.end < end',
   ],
   'a truncation rewinds the producers to the start of the segment': [
-    'src/log/truncate.ts',
+    'src/storage/log/truncate.ts',
     '() => tablesAt(parts, end)',
     '() => tablesAt(parts, last.segment.base)',
   ],
   'a truncation keeps the runs of its segment': [
-    'src/log/segments/content.ts',
+    'src/storage/log/segments/content.ts',
     'runs?.truncate(position, end);',
     '',
   ],
@@ -276,17 +280,17 @@ const WRONG_POSITION: Faults = {
     'if (commit >= 0) return tables;',
   ],
   'a restart does not replay the segment that holds the commit': [
-    'src/log/partitions/saved-tables.ts',
+    'src/storage/log/partitions/saved-tables.ts',
     'log.segments.indexOf(holder), -1)',
     'log.segments.indexOf(holder) + 1, -1)',
   ],
   'a reset leaves the segment without the offsets of its topics': [
-    'src/log/segments/content.ts',
+    'src/storage/log/segments/content.ts',
     'startRuns(segment, snapshot.topics);',
     '',
   ],
   'a truncation keeps the end of the default topic': [
-    'src/log/tables/topics.ts',
+    'src/storage/log/tables/topics.ts',
     '    this.#end = end;\n',
     '',
   ],
@@ -320,7 +324,7 @@ const EXPIRY: Faults = {
     'entry.idleSinceMs = idleSinceMs && 0;',
   ],
   'a read does not mark its group as used': [
-    'src/groups/coordinator.ts',
+    'src/storage/groups/coordinator.ts',
     '- sinceMs < GROUP_RENEWAL_MS',
     '- sinceMs < 1000 * GROUP_RENEWAL_MS',
   ],

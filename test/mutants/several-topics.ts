@@ -1,15 +1,15 @@
 // Faults that show only with a second topic or partition, or when a call fails in the middle of the work.
 import { mutantsOf, unit } from './faults.ts';
 
-const BUDGETS = 'src/cleaner/budgets.ts';
-const EXPIRY = 'src/cleaner/expiry.ts';
-const SAVED = 'src/cleaner/saved-expiry.ts';
-const USAGE = 'src/service/usage.ts';
-const EXPORT = 'src/export/export.ts';
+const BUDGETS = 'src/storage/cleaner/budgets.ts';
+const EXPIRY = 'src/storage/cleaner/expiry.ts';
+const SAVED = 'src/storage/cleaner/saved-expiry.ts';
+const USAGE = 'src/storage/operations/usage.ts';
+const EXPORT = 'src/pod-logs/export/export.ts';
 
-const cleaner = unit('cleaner/several-topics');
-const usage = unit('service/usage');
-const table = unit('export/several-topics');
+const cleaner = unit('storage/cleaner/several-topics');
+const usage = unit('storage/operations/usage');
+const table = unit('pod-logs/export/several-topics');
 
 export const SEVERAL_TOPICS_MUTANTS = mutantsOf({
   'a failed read empties a partition in a budget': [
@@ -91,7 +91,7 @@ export const SEVERAL_TOPICS_MUTANTS = mutantsOf({
     table,
   ],
   "the export reads all topics with the default topic's pattern": [
-    'src/export/saved-log.ts',
+    'src/pod-logs/export/saved-log.ts',
     'this.#topics.named(topic)?.settings ?? ',
     '',
     table,

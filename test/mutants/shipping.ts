@@ -1,27 +1,27 @@
 // Faults in how the collector and the watcher of Events send their records.
 import { type Faults, mutantsOf, unit } from './faults.ts';
 
-const SENDER = 'src/shipping/sender.ts';
-const LOOP = 'src/shipping/sending-loop.ts';
-const OTLP = 'src/shipping/otlp.ts';
-const MASK = 'src/shipping/mask.ts';
-const SOURCE = 'src/collector/source.ts';
+const SENDER = 'src/pod-logs/shipping/sender.ts';
+const LOOP = 'src/pod-logs/shipping/sending-loop.ts';
+const OTLP = 'src/pod-logs/shipping/otlp.ts';
+const MASK = 'src/pod-logs/shipping/mask.ts';
+const SOURCE = 'src/pod-logs/collector/source.ts';
 
-const scenarios = unit('collector/collector');
-const sender = unit('shipping/sender');
-const loop = unit('shipping/sending-loop');
-const requests = unit('shipping/requests');
-const mask = unit('shipping/mask');
-const limit = unit('collector/rate-limit');
-const source = unit('collector/source');
+const scenarios = unit('pod-logs/collector/collector');
+const sender = unit('pod-logs/shipping/sender');
+const loop = unit('pod-logs/shipping/sending-loop');
+const requests = unit('pod-logs/shipping/requests');
+const mask = unit('pod-logs/shipping/mask');
+const limit = unit('pod-logs/collector/rate-limit');
+const source = unit('pod-logs/collector/source');
 
 const FAULTS: Faults = {
   'two of the collector’s requests with equal lines are equal': [OTLP, 'requestsMade += 1;', '', scenarios],
   'the leader forgets a collector’s last request': [
-    'src/api/ingest/repeats/senders.ts',
+    'src/interfaces/http/ingest/repeats/senders.ts',
     ' || digest === sender.lastDigest',
     '',
-    unit('api/ingest/repeats'),
+    unit('interfaces/http/ingest/repeats'),
   ],
   'shipping: after one failure, the loggers are down for ever': [
     SENDER,
@@ -140,24 +140,24 @@ const FAULTS: Faults = {
     source,
   ],
   'limit: the position passes the records that wait': [
-    'src/collector/assembler.ts',
+    'src/pod-logs/collector/assembler.ts',
     'this.#limit?.heldFrom ?? Infinity',
     'Infinity',
     limit,
   ],
   'limit: a restart forgets the dropped lines': [
-    'src/collector/container.ts',
+    'src/pod-logs/collector/container.ts',
     'saved?.allowances?.[stream]',
     'undefined',
     limit,
   ],
   'limit: the debt of a removed limit drops lines': [
-    'src/collector/rate-limit.ts',
+    'src/pod-logs/collector/rate-limit.ts',
     'if (perMinute === undefined) this.#allowance.bytes = this.#perMinute;',
     '',
     limit,
   ],
-  'limit: the last lines are dropped too': ['src/collector/rate-limit.ts', '128 * 1024', '1', limit],
+  'limit: the last lines are dropped too': ['src/pod-logs/collector/rate-limit.ts', '128 * 1024', '1', limit],
   'shipping: printed records are collected again': [
     SOURCE,
     'if (PRINTED_RECORD.test(text)) return false;',

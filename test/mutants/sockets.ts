@@ -1,11 +1,11 @@
 // Faults that let the kernel's socket buffers exceed the memory limit, or that harm healthy clients to prevent it.
 import { mutantsOf, unit } from './faults.ts';
 
-const MEMORY = 'src/memory/socket-memory.ts';
-const CLIENT = 'src/memory/client-socket.ts';
+const MEMORY = 'src/common/memory/socket-memory.ts';
+const CLIENT = 'src/common/memory/client-socket.ts';
 const START = 'src/logger/start.ts';
 
-const simulated = unit('memory/socket-memory');
+const simulated = unit('common/memory/socket-memory');
 const sockets = { tests: ['test/integration/memory/socket-memory.test.ts'] };
 const logger = { tests: ['test/integration/logger/socket-buffers.test.ts'] };
 
@@ -47,13 +47,13 @@ export const SOCKET_MUTANTS = mutantsOf({
     sockets,
   ],
   'socket buffers of HTTP clients have no limit': [
-    'src/api/server.ts',
+    'src/interfaces/http/server.ts',
     'service.memory.sockets?.govern(socket)',
     'void socket',
     logger,
   ],
   'socket buffers of Kafka clients have no limit': [
-    'src/kafka/connection.ts',
+    'src/interfaces/kafka/connection.ts',
     'options.memory.sockets?.govern(socket, (stall) => this.#evict(stall));',
     '',
     logger,
@@ -489,7 +489,7 @@ export const SOCKET_MUTANTS = mutantsOf({
     logger,
   ],
   'socket buffers cannot be measured, without a warning': [
-    'src/memory/memory-budget.ts',
+    'src/common/memory/memory-budget.ts',
     'if (kernel === null) return false;',
     'if (kernel === null) return true;',
     logger,

@@ -2,18 +2,18 @@
 import type { Command, SourceMutant } from './table.ts';
 
 const FITNESS = 'src/leadership/fitness.ts';
-const SPACE = 'src/log/disk/disk-space.ts';
-const CONTENT = 'src/log/segments/content.ts';
-const RECLAIM = 'src/cleaner/reclaim.ts';
-const CLEANER = 'src/cleaner/cleaner.ts';
-const CHANGES = 'src/service/topic-changes.ts';
+const SPACE = 'src/storage/log/disk/disk-space.ts';
+const CONTENT = 'src/storage/log/segments/content.ts';
+const RECLAIM = 'src/storage/cleaner/reclaim.ts';
+const CLEANER = 'src/storage/cleaner/cleaner.ts';
+const CHANGES = 'src/storage/operations/topic-changes.ts';
 const PROPOSALS = 'src/logger/driver/proposals.ts';
-const GROUPS = 'src/service/groups.ts';
+const GROUPS = 'src/storage/operations/groups.ts';
 
 const fitness: Command = { tests: ['test/unit/leadership/fitness.test.ts'] };
-const disk: Command = { tests: ['test/unit/log/disk/disk-space.test.ts'] };
-const reclaim: Command = { tests: ['test/unit/cleaner/reclaim.test.ts'] };
-const full: Command = { tests: ['test/unit/service/full-volume.test.ts'] };
+const disk: Command = { tests: ['test/unit/storage/log/disk/disk-space.test.ts'] };
+const reclaim: Command = { tests: ['test/unit/storage/cleaner/reclaim.test.ts'] };
+const full: Command = { tests: ['test/unit/storage/operations/full-volume.test.ts'] };
 
 const FAULTS: Readonly<Record<string, readonly [file: string, find: string, replace: string, by: Command]>> =
   {
@@ -52,7 +52,7 @@ const FAULTS: Readonly<Record<string, readonly [file: string, find: string, repl
     ],
     'commits and tombstones use up the headroom': [SPACE, "if (use !== 'upkeep') return", 'return', full],
     'a pack of compaction takes the room that reclaiming needs': [
-      'src/cleaner/packer.ts',
+      'src/storage/cleaner/packer.ts',
       'sizeBytes >= log.roomToCompactBytes',
       '!log.hasRoomToCompact',
       full,
@@ -61,7 +61,7 @@ const FAULTS: Readonly<Record<string, readonly [file: string, find: string, repl
     'the overdraft is granted only once': [SPACE, 'this.#allowanceBytes > 0)', 'false)', full],
     'settings take the space of deletions': [SPACE, 'release: 0.375', 'release: 0.4', full],
     'a follower cannot store commits on a full volume': [
-      'src/log/durable-log.ts',
+      'src/storage/log/durable-log.ts',
       'commands.length > 0 || ',
       '',
       disk,
@@ -79,13 +79,13 @@ const FAULTS: Readonly<Record<string, readonly [file: string, find: string, repl
       full,
     ],
     'a record with a value passes as a tombstone': [
-      'src/service/appends.ts',
+      'src/storage/operations/appends.ts',
       'if (!isTombstone) return false;',
       'return isTombstone;',
       full,
     ],
     'a compressed record with a value passes as a tombstone': [
-      'src/batch/offered.ts',
+      'src/common/batch/offered.ts',
       'this.hasValue = true',
       'this.hasValue = false',
       full,
@@ -116,7 +116,7 @@ const FAULTS: Readonly<Record<string, readonly [file: string, find: string, repl
       full,
     ],
     'a commit of another offset is left out': [
-      'src/groups/table.ts',
+      'src/storage/groups/table.ts',
       'stored?.offset === offset && stored.',
       'stored?.',
       full,
@@ -134,10 +134,10 @@ const FAULTS: Readonly<Record<string, readonly [file: string, find: string, repl
       reclaim,
     ],
     'the batches of a request are admitted one by one': [
-      'src/api/ingest/store.ts',
+      'src/interfaces/http/ingest/store.ts',
       'batches.length > 1 &&',
       'false &&',
-      { tests: ['test/unit/api/ingest/destinations.test.ts'] },
+      { tests: ['test/unit/interfaces/http/ingest/destinations.test.ts'] },
     ],
     'the batches of a request get room one by one': [
       PROPOSALS,
@@ -147,7 +147,7 @@ const FAULTS: Readonly<Record<string, readonly [file: string, find: string, repl
     ],
     'only the first topic of a request must exist': [PROPOSALS, '!batches.every(', '!batches.some(', full],
     "a request with several batches ignores its topics' limits": [
-      'src/service/appends.ts',
+      'src/storage/operations/appends.ts',
       'if (refusal !== null) throw refusal;',
       '',
       full,

@@ -1,13 +1,13 @@
 // Faults that let one client, or a silent bucket, stop the others.
 import { mutantsOf, unit } from './faults.ts';
 
-const ARBITER = 'src/memory/arbiter.ts';
-const ADMISSION = 'src/service/admission.ts';
-const RESPONSES = 'src/kafka/response-memory.ts';
+const ARBITER = 'src/common/memory/arbiter.ts';
+const ADMISSION = 'src/storage/operations/admission.ts';
+const RESPONSES = 'src/interfaces/kafka/response-memory.ts';
 
-const arbiter = unit('memory/arbiter');
-const admission = unit('service/admission');
-const kafka = unit('kafka/stalled');
+const arbiter = unit('common/memory/arbiter');
+const admission = unit('storage/operations/admission');
+const kafka = unit('interfaces/kafka/stalled');
 
 export const STALL_MUTANTS = mutantsOf({
   'a client that has left still gets memory': [
@@ -23,16 +23,16 @@ export const STALL_MUTANTS = mutantsOf({
     kafka,
   ],
   'a closed connection keeps the memory of its response': [
-    'src/kafka/responder.ts',
+    'src/interfaces/kafka/responder.ts',
     '    this.hurry();\n    this.release();\n',
     '    this.hurry();\n',
     kafka,
   ],
   'connections behind the next turn wait for ever': [
-    'src/api/connections/turnstile.ts',
+    'src/interfaces/http/connections/turnstile.ts',
     'if (this.pass()) resume();',
     'resume();',
-    unit('api/connections/turnstile'),
+    unit('interfaces/http/connections/turnstile'),
   ],
   'a wait has no deadline': [ARBITER, 'waiter.leftMs -= POLL_MS;', '', arbiter],
   'a client that makes progress is evicted': [
@@ -56,9 +56,9 @@ export const STALL_MUTANTS = mutantsOf({
     admission,
   ],
   'all readers wait for a silent bucket': [
-    'src/bucket/silence.ts',
+    'src/storage/bucket/silence.ts',
     'this.#isSilent = this.#calls > 0;',
     '',
-    unit('bucket/silence'),
+    unit('storage/bucket/silence'),
   ],
 });

@@ -1,10 +1,10 @@
 // Faults with which the trouble list would lose a verdict, or an alert.
 import { mutantsOf, unit } from './faults.ts';
 
-const COLLECTOR = 'src/search/trouble/collector.ts';
-const VERDICTS = 'src/search/trouble/verdicts.ts';
+const COLLECTOR = 'src/pod-logs/search/trouble/collector.ts';
+const VERDICTS = 'src/pod-logs/search/trouble/verdicts.ts';
 
-const verdicts = unit('search/trouble-verdicts');
+const verdicts = unit('pod-logs/search/trouble-verdicts');
 
 export const TROUBLE_MUTANTS = mutantsOf({
   'trouble: a provisional record replaces a more urgent one': [

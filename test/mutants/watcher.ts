@@ -1,23 +1,23 @@
 // Faults in watching the Kubernetes API, and in recording Events and the problems of workloads.
 import { mutantsOf, unit } from './faults.ts';
 
-const CRASHES = 'src/events/workloads/crashes.ts';
-const GAP = 'src/events/gap.ts';
-const LOOP = 'src/shipping/sending-loop.ts';
-const PROGRESS = 'src/events/progress.ts';
-const PROBLEMS = 'src/events/workloads/problems.ts';
-const REPORTER = 'src/events/workloads/reporter.ts';
-const VERDICT = 'src/events/workloads/verdict.ts';
-const WORKLOAD = 'src/events/workloads/workload.ts';
-const SAVED = 'src/events/saved.ts';
-const WATCH = 'src/kubernetes/watch.ts';
-const WATCHER = 'src/events/watcher.ts';
-const outages = unit('events/outages');
-const reporter = unit('events/workloads/reporter');
-const saved = unit('events/saved');
-const watch = unit('kubernetes/watch');
-const watcher = unit('events/watcher');
-const verdict = unit('events/workloads/verdict');
+const CRASHES = 'src/pod-logs/watcher/workloads/crashes.ts';
+const GAP = 'src/pod-logs/watcher/gap.ts';
+const LOOP = 'src/pod-logs/shipping/sending-loop.ts';
+const PROGRESS = 'src/pod-logs/watcher/progress.ts';
+const PROBLEMS = 'src/pod-logs/watcher/workloads/problems.ts';
+const REPORTER = 'src/pod-logs/watcher/workloads/reporter.ts';
+const VERDICT = 'src/pod-logs/watcher/workloads/verdict.ts';
+const WORKLOAD = 'src/pod-logs/watcher/workloads/workload.ts';
+const SAVED = 'src/pod-logs/watcher/saved.ts';
+const WATCH = 'src/common/kubernetes/watch.ts';
+const WATCHER = 'src/pod-logs/watcher/watcher.ts';
+const outages = unit('pod-logs/watcher/outages');
+const reporter = unit('pod-logs/watcher/workloads/reporter');
+const saved = unit('pod-logs/watcher/saved');
+const watch = unit('common/kubernetes/watch');
+const watcher = unit('pod-logs/watcher/watcher');
+const verdict = unit('pod-logs/watcher/workloads/verdict');
 
 export const WATCHER_MUTANTS = mutantsOf({
   "watcher: another namespace's warning counts": [
@@ -74,7 +74,7 @@ export const WATCHER_MUTANTS = mutantsOf({
   ],
   'watcher: a stop begins another batch': [LOOP, 'this.#isClosing = true;', '', watcher],
   'watcher: a stop leaves a batch partly sent': [
-    'src/events/outbox.ts',
+    'src/pod-logs/watcher/outbox.ts',
     'batch.isPartlySent = true;',
     '',
     watcher,
@@ -156,9 +156,9 @@ export const WATCHER_MUTANTS = mutantsOf({
   'watcher: saves overlap': [SAVED, 'saving.then(save, save)', 'save()', saved],
   'watcher: a state counts at once': [REPORTER, 'verdict?.rule === this.#formerRule', 'true', verdict],
   "watcher: a static pod has the API's uid": [
-    'src/shipping/pod-source.ts',
+    'src/pod-logs/shipping/pod-source.ts',
     'uid: uidOf(pod)',
     'uid: pod.metadata?.uid',
-    unit('events/records'),
+    unit('pod-logs/watcher/records'),
   ],
 });

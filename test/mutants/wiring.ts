@@ -23,7 +23,7 @@ export const WIRING_MUTANTS = mutantsOf({
     search,
   ],
   'the index ignores the reserve that it was sent': [
-    'src/search/indexer/indexer.ts',
+    'src/pod-logs/search/indexer/indexer.ts',
     'this.#latest?.reservedBytes',
     '0',
     search,

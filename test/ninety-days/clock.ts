@@ -2,7 +2,7 @@
 // The time of day alone would not do: log time follows it by only an hour a minute, and leases and idle times ignore it.
 import { renameSync, writeFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Child } from '../../src/stack/child.ts';
+import type { Child } from '../../src/tools/local-cluster/child.ts';
 
 export const MINUTE_MS = 60_000;
 export const DAY_MS = 24 * 60 * MINUTE_MS;

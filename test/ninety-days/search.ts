@@ -1,6 +1,6 @@
 // Searches as a user does, and compares the rows with the model.
 import assert from 'node:assert/strict';
-import type { SearchEnd, SearchRow } from '../../src/contract/search.ts';
+import type { SearchEnd, SearchRow } from '../../src/common/contract/search.ts';
 import type { Call } from './installation.ts';
 import { idOf, type Line } from './model.ts';
 import type { World } from './world.ts';

@@ -1,7 +1,7 @@
 // The pod for Events stores the same Events and failures as the last release's, and each continues from the other's positions.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { POD_STATE_LABEL } from '../../src/contract/pod-states.ts';
+import { POD_STATE_LABEL } from '../../src/common/contract/pod-states.ts';
 import { sharedConsul } from '../support/consul.ts';
 import { eventsPod } from '../support/events-pod.ts';
 import { eventually } from '../support/eventually.ts';

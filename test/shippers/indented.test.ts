@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { rename } from 'node:fs/promises';
 import { test } from 'node:test';
 import { format } from 'node:util';
-import { LEVEL_NAMES } from '../../src/contract/level-names.ts';
+import { LEVEL_NAMES } from '../../src/common/contract/level-names.ts';
 import { sharedConsul } from '../support/consul.ts';
 import { linesOf, PART_BYTES, setUp, textOf, timeAt, written } from './collector-node.ts';
 

@@ -7,7 +7,7 @@ import { dirname, join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { describe, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { entriesOf } from '../../src/shipping/otlp.ts';
+import { entriesOf } from '../../src/pod-logs/shipping/otlp.ts';
 import { localPod } from '../support/collector-pod.ts';
 import { eventually } from '../support/eventually.ts';
 import { KubeObjects, pod } from '../support/kube-objects.ts';

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import { UNSEARCHED } from '../../src/shipping/mask.ts';
+import { UNSEARCHED } from '../../src/pod-logs/shipping/mask.ts';
 import { sharedConsul } from '../support/consul.ts';
 import { eventually } from '../support/eventually.ts';
 import { SEED } from '../support/random.ts';

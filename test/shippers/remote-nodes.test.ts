@@ -4,7 +4,7 @@ import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { parse } from 'yaml';
-import { REMOTE_NODES_MAX } from '../../src/limits.ts';
+import { REMOTE_NODES_MAX } from '../../src/common/limits.ts';
 import { send } from '../support/api.ts';
 import { localPod } from '../support/collector-pod.ts';
 import { sharedConsul } from '../support/consul.ts';

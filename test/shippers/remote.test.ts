@@ -10,7 +10,7 @@ import { pipeline } from 'node:stream';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parse } from 'yaml';
-import { freePorts } from '../../src/stack/ports.ts';
+import { freePorts } from '../../src/tools/local-cluster/ports.ts';
 import { Authority, putFile } from '../support/authority.ts';
 import { localPod } from '../support/collector-pod.ts';
 import { sharedConsul } from '../support/consul.ts';

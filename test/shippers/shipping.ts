@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Writable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { guardChild } from '../../src/stack/child.ts';
+import { guardChild } from '../../src/tools/local-cluster/child.ts';
 import { closedInstall } from '../support/closed-install.ts';
 import type { ConsulCluster } from '../support/consul.ts';
 import { eventually } from '../support/eventually.ts';

@@ -4,7 +4,7 @@ import { connect } from 'node:net';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { findSyslogNg } from '../../scripts/tools/index.ts';
-import { freePorts } from '../../src/stack/ports.ts';
+import { freePorts } from '../../src/tools/local-cluster/ports.ts';
 import { sharedConsul } from '../support/consul.ts';
 import { eventually } from '../support/eventually.ts';
 import type { Owner } from '../support/loggers.ts';

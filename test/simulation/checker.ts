@@ -1,9 +1,9 @@
 // Checks the guarantees of replication after every step (docs/internals/testing.md), by comparing everything with the ledger.
 
-import { batchesProblem, type ProducerStamp } from '../../src/batch/index.ts';
-import type { RegisterValue } from '../../src/consul/types.ts';
-import type { Command } from '../../src/log/index.ts';
-import type { Claim } from '../../src/replica/index.ts';
+import { batchesProblem, type ProducerStamp } from '../../src/common/batch/index.ts';
+import type { RegisterValue } from '../../src/consensus/consul/types.ts';
+import type { Claim } from '../../src/consensus/replica/index.ts';
+import type { Command } from '../../src/storage/log/index.ts';
 import { Ledger } from './ledger.ts';
 import { DEFAULT, type Placed, type TopicName } from './model.ts';
 import { describe, type WatchedLog } from './watched-log.ts';

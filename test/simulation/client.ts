@@ -3,8 +3,8 @@
 // acknowledged, and sometimes starts a new epoch; a plain one gives up after an unknown outcome. Readers
 // compare the bytes that any logger serves.
 
-import { contentCrc, encodeBatch, type ProducerStamp } from '../../src/batch/index.ts';
-import { LoggerError } from '../../src/errors.ts';
+import { contentCrc, encodeBatch, type ProducerStamp } from '../../src/common/batch/index.ts';
+import { LoggerError } from '../../src/common/errors.ts';
 import { gzipped, withAttributes } from '../support/kafka-batches.ts';
 import type { Random } from '../support/random.ts';
 import type { Checker } from './checker.ts';

@@ -1,6 +1,6 @@
 // Schedules with wrong clocks. Their mutants are in test/mutants/table.ts.
 import assert from 'node:assert/strict';
-import { encodeBatch } from '../../src/batch/index.ts';
+import { encodeBatch } from '../../src/common/batch/index.ts';
 import { type Cluster, KEPT_MS } from './cluster.ts';
 import type { Machine } from './machine.ts';
 import { begin, handOver, leaderOf, others, settled, until } from './stage.ts';

@@ -1,7 +1,7 @@
 // A complete simulated cluster, determined by a seed: machines, network, Consul, clients and the checker.
 
-import { contentCrc, encodeBatch } from '../../src/batch/index.ts';
-import type { Rules, Timings } from '../../src/replica/index.ts';
+import { contentCrc, encodeBatch } from '../../src/common/batch/index.ts';
+import type { Rules, Timings } from '../../src/consensus/replica/index.ts';
 import { Checker, Violation } from './checker.ts';
 import { Client, sizeOf } from './client.ts';
 import { START_MS, watchLogTime } from './clocks.ts';

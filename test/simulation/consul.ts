@@ -8,7 +8,7 @@ import type {
   Sessions,
   WatchHandlers,
   WriteOutcome,
-} from '../../src/consul/types.ts';
+} from '../../src/consensus/consul/types.ts';
 import type { Owner, World } from './world.ts';
 
 interface LiveSession {

@@ -1,8 +1,14 @@
 // Every change of a log is interrupted after each single disk operation, and unsynced data is lost in several ways. The
 // log must always open, in its old or its new state, and never end in quarantine.
 import assert from 'node:assert/strict';
-import { recordsOf } from '../../src/batch/index.ts';
-import { DEFAULT_PLACE, FORMAT, INTERNAL_TOPIC, type Log, type OpenedLog } from '../../src/log/index.ts';
+import { recordsOf } from '../../src/common/batch/index.ts';
+import {
+  DEFAULT_PLACE,
+  FORMAT,
+  INTERNAL_TOPIC,
+  type Log,
+  type OpenedLog,
+} from '../../src/storage/log/index.ts';
 import * as fixture from '../support/log-fixture.ts';
 import { MemoryDisk, type Survival } from '../support/memory-disk.ts';
 import { Random } from '../support/random.ts';

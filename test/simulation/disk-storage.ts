@@ -1,9 +1,9 @@
 // The product's own log on a disk in memory, which keeps only synced data, tears the rest, and may fill up, fail a sync or flip bits. Every
 // operation takes simulated time.
-import { batchProblem, batchSizeAt, HEADER_SIZE_BYTES } from '../../src/batch/batch.ts';
-import { MARK_FILE, STATE_FILE } from '../../src/log/disk/files.ts';
-import type { Log, StateFile } from '../../src/log/index.ts';
-import { openLog } from '../../src/log/index.ts';
+import { batchProblem, batchSizeAt, HEADER_SIZE_BYTES } from '../../src/common/batch/batch.ts';
+import { MARK_FILE, STATE_FILE } from '../../src/storage/log/disk/files.ts';
+import type { Log, StateFile } from '../../src/storage/log/index.ts';
+import { openLog } from '../../src/storage/log/index.ts';
 import { useWideNumbers } from '../support/log-fixture.ts';
 import { MemoryDisk, type Operation } from '../support/memory-disk.ts';
 import type { Storage } from './machine.ts';

@@ -1,9 +1,9 @@
 // Schedules for consumer groups, with the product's coordinator. Their mutants are in test/mutants/table.ts.
 import assert from 'node:assert/strict';
-import type { ConsumerHeartbeat } from '../../src/groups/consumer-heartbeat.ts';
-import type { Coordinator } from '../../src/groups/index.ts';
-import { inPartition } from '../../src/groups/offsets.ts';
-import { partitionKeys } from '../../src/groups/partitions.ts';
+import type { ConsumerHeartbeat } from '../../src/storage/groups/consumer-heartbeat.ts';
+import type { Coordinator } from '../../src/storage/groups/index.ts';
+import { inPartition } from '../../src/storage/groups/offsets.ts';
+import { partitionKeys } from '../../src/storage/groups/partitions.ts';
 import { joining, refusalOf } from '../support/groups.ts';
 import type { Cluster } from './cluster.ts';
 import type { Machine } from './machine.ts';

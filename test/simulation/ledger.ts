@@ -1,5 +1,5 @@
 // The committed batches in order, as the first replica that committed them had them, and the model's state after each one.
-import { binarySearch } from '../../src/lib/binary-search.ts';
+import { binarySearch } from '../../src/common/lib/binary-search.ts';
 import { type Batch, show, Violation } from './checker.ts';
 import { after, EMPTY, numberedIn, type Placed, producerKey, type State } from './model.ts';
 

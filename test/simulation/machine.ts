@@ -1,15 +1,15 @@
 // A machine of the cluster: a disk that remains, and the logger process on it, which may end and start again. The process consists of the
 // product's own service, driver, core and log. Only its environment is simulated.
 
-import { type ProducerStamp, stampTime } from '../../src/batch/index.ts';
-import type { AppendResult } from '../../src/contract/index.ts';
-import { LoggerError } from '../../src/errors.ts';
-import type { Coordinator } from '../../src/groups/index.ts';
-import type { Clock } from '../../src/lib/clock.ts';
-import { DEFAULT_TOPIC, type Log, type StateFile } from '../../src/log/index.ts';
+import { type ProducerStamp, stampTime } from '../../src/common/batch/index.ts';
+import type { AppendResult } from '../../src/common/contract/index.ts';
+import { LoggerError } from '../../src/common/errors.ts';
+import type { Clock } from '../../src/common/lib/clock.ts';
+import { DEFAULT_TIMINGS, type Rules, type Seed, type Timings } from '../../src/consensus/replica/index.ts';
 import { ReplicationDriver } from '../../src/logger/driver/index.ts';
-import { DEFAULT_TIMINGS, type Rules, type Seed, type Timings } from '../../src/replica/index.ts';
-import type { Service } from '../../src/service/index.ts';
+import type { Coordinator } from '../../src/storage/groups/index.ts';
+import { DEFAULT_TOPIC, type Log, type StateFile } from '../../src/storage/log/index.ts';
+import type { Service } from '../../src/storage/operations/index.ts';
 import type { Survival } from '../support/memory-disk.ts';
 import { type Batch, type Checker, type Holder, Violation } from './checker.ts';
 import { START_MS } from './clocks.ts';

@@ -1,8 +1,8 @@
-// A log without files, for simulations of the protocol alone: the same interface and the same behaviour after crashes as src/log, at a
+// A log without files, for simulations of the protocol alone: the same interface and the same behaviour after crashes as src/storage/log, at a
 // fraction of the cost.
 
-import { batchesOf, contentCrc, type ProducerStamp, readHeader } from '../../src/batch/index.ts';
-import { LoggerError } from '../../src/errors.ts';
+import { batchesOf, contentCrc, type ProducerStamp, readHeader } from '../../src/common/batch/index.ts';
+import { LoggerError } from '../../src/common/errors.ts';
 import type {
   DurableState,
   EpochEntry,
@@ -12,9 +12,9 @@ import type {
   ProducerVerdict,
   StateFile,
   Synced,
-} from '../../src/log/index.ts';
-import { TopicTable } from '../../src/log/tables/topic-table.ts';
-import { Topics } from '../../src/log/tables/topics.ts';
+} from '../../src/storage/log/index.ts';
+import { TopicTable } from '../../src/storage/log/tables/topic-table.ts';
+import { Topics } from '../../src/storage/log/tables/topics.ts';
 import type { Owner, World } from './world.ts';
 
 interface Stored {

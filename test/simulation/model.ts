@@ -1,7 +1,7 @@
 // What a log says about topics, producers and groups, by the simplest means and without the product's tables. A state never changes, so
 // the checker keeps one for each offset.
-import type { ProducerStamp } from '../../src/batch/index.ts';
-import { type Command, DEFAULT_TOPIC, INTERNAL_TOPIC } from '../../src/log/index.ts';
+import type { ProducerStamp } from '../../src/common/batch/index.ts';
+import { type Command, DEFAULT_TOPIC, INTERNAL_TOPIC } from '../../src/storage/log/index.ts';
 import type { Batch } from './checker.ts';
 
 /** The limits that docs/reference/limits.md promises. They are repeated here, so that a wrong constant is noticed. */

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { ALL_RULES } from '../../src/replica/index.ts';
+import { ALL_RULES } from '../../src/consensus/replica/index.ts';
 import { mutated, SOURCE_MUTANTS } from '../mutants/table.ts';
 import { findFault, MUTANTS } from './mutants.ts';
 
@@ -36,7 +36,7 @@ test('every mutant of `npm run mutants` still applies', () => {
 test('no product code switches off a rule', () => {
   const sources = readdirSync(new URL('../../src', import.meta.url), { recursive: true, encoding: 'utf8' });
   const naming = sources.filter((path) => {
-    if (!path.endsWith('.ts') || path.startsWith('replica/')) return false;
+    if (!path.endsWith('.ts') || path.startsWith('consensus/replica/')) return false;
     const source = readFileSync(new URL(`../../src/${path}`, import.meta.url), 'utf8');
     // Comments may mention them.
     return /\brules\b|ALL_RULES/.test(source.replace(/^\s*(\/\/|\/?\*).*$/gm, ''));

@@ -1,6 +1,6 @@
 // The mutants: each switches off one rule, and describes how to find the fault. `findFault` runs seeds until
 // a check fails.
-import { ALL_RULES, type Rules } from '../../src/replica/index.ts';
+import { ALL_RULES, type Rules } from '../../src/consensus/replica/index.ts';
 import type { ModelFlaws } from './model-log.ts';
 import type { ScheduleName } from './schedules.ts';
 import { SimulationFailure, simulate } from './simulation.ts';

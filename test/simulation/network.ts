@@ -2,9 +2,9 @@
 // cuts in one or both directions. The two ends notice a break at different times, and some messages arrive
 // twice or from an earlier connection.
 
-import { periodsBetween } from '../../src/peers/heartbeat-messages.ts';
-import type { PeerAddress, Transport, TransportHandlers } from '../../src/peers/types.ts';
-import type { Heartbeat, Member, Message } from '../../src/replica/index.ts';
+import { periodsBetween } from '../../src/consensus/peers/heartbeat-messages.ts';
+import type { PeerAddress, Transport, TransportHandlers } from '../../src/consensus/peers/types.ts';
+import type { Heartbeat, Member, Message } from '../../src/consensus/replica/index.ts';
 import type { Owner, World } from './world.ts';
 
 /** One end of a connection. */

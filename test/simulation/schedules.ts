@@ -1,8 +1,8 @@
 // Faults in a fixed order, for situations that random faults rarely cause. The rules survive each schedule,
 // but a mutant without the rule named in brackets does not. Schedules use the same cluster and checker as
 // random runs.
-import { contentCrc, encodeBatch } from '../../src/batch/index.ts';
-import type { RegisterValue, Timings } from '../../src/replica/index.ts';
+import { contentCrc, encodeBatch } from '../../src/common/batch/index.ts';
+import type { RegisterValue, Timings } from '../../src/consensus/replica/index.ts';
 import { Violation } from './checker.ts';
 import { CLOCK_SCHEDULES } from './clock-schedules.ts';
 import type { Cluster } from './cluster.ts';

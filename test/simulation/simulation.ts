@@ -1,7 +1,7 @@
 // One run: a cluster with a seed, and random faults for a number of steps. Then all faults heal, and the cluster must recover.
 
-import type { Rules } from '../../src/replica/index.ts';
-import { offsetsInDoubt, rangeText } from '../../src/replica/index.ts';
+import type { Rules } from '../../src/consensus/replica/index.ts';
+import { offsetsInDoubt, rangeText } from '../../src/consensus/replica/index.ts';
 import { Saving } from './bucket/saving.ts';
 import { Violation } from './checker.ts';
 import { Cluster, type ClusterOptions } from './cluster.ts';

@@ -1,6 +1,6 @@
 // Schedules for topics, with the product's service. Their mutants are in test/mutants.
 import assert from 'node:assert/strict';
-import { contentCrc, encodeBatch } from '../../src/batch/index.ts';
+import { contentCrc, encodeBatch } from '../../src/common/batch/index.ts';
 import type { Cluster } from './cluster.ts';
 import type { Machine } from './machine.ts';
 import type { TopicName } from './model.ts';

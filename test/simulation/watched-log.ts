@@ -1,6 +1,6 @@
 // Wraps the log under test and remembers its batches, so that the checker need not read the disk after every step. Also adds the flaws with
 // which mutant runs test the log itself.
-import { batchesOf, contentCrc, type ProducerStamp, recordsOf } from '../../src/batch/index.ts';
+import { batchesOf, contentCrc, type ProducerStamp, recordsOf } from '../../src/common/batch/index.ts';
 import {
   type Command,
   type EpochEntry,
@@ -11,7 +11,7 @@ import {
   type Position,
   type ProducerVerdict,
   type Synced,
-} from '../../src/log/index.ts';
+} from '../../src/storage/log/index.ts';
 import type { Batch } from './checker.ts';
 
 export interface LogFlaws {

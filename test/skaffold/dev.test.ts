@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { rm } from 'node:fs/promises';
 import { after, before, describe } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { ROLE_LABEL } from '../../src/kubernetes/index.ts';
+import { ROLE_LABEL } from '../../src/common/kubernetes/index.ts';
 import { eventually, isReady, run } from '../support/cluster.ts';
 import { imageOf } from '../support/kube-images.ts';
 import { CHART, RECOVERY_MS } from '../support/kube-stack.ts';
@@ -16,7 +16,7 @@ const ADDRESS = 'http://localhost:8080';
 const CONSUL = 'http://localhost:8500';
 const PROGRAMS = 'app.kubernetes.io/component in (logger,producer)';
 /** Loggers and producer import both files. */
-const [EDITED, BROKEN] = ['src/lib/program.ts', 'src/config.ts'];
+const [EDITED, BROKEN] = ['src/common/lib/program.ts', 'src/common/config.ts'];
 const TYPO = '\nconst typo = ;\n';
 /** Six failed liveness probes, 5 s apart, would restart a container. */
 const BEYOND_LIVENESS_MS = 36_000;
@@ -204,9 +204,11 @@ describe('skaffold dev', () => {
 
   step('edits of the page show without a restart or a build', async () => {
     const from = skaffold.output.length;
-    await project.edit('src/page/index.html', (text) => text.replace('<title>', '<title>Edited '));
-    await project.edit('src/page/styles/page.css', (text) => `${text}\n.edited { color: red; }\n`);
-    await project.edit('src/page/app.tsx', (text) => text.replace('Skip to the content', 'Edited skip'));
+    await project.edit('src/interfaces/web/index.html', (text) => text.replace('<title>', '<title>Edited '));
+    await project.edit('src/interfaces/web/styles/page.css', (text) => `${text}\n.edited { color: red; }\n`);
+    await project.edit('src/interfaces/web/app.tsx', (text) =>
+      text.replace('Skip to the content', 'Edited skip'),
+    );
     await serves('/', /<title>Edited /);
     await serves('/page/bundle.css', /\.edited/);
     await serves('/page/bundle.js', /Edited skip/);

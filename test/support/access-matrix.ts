@@ -2,10 +2,10 @@
 // so that any of its lines, fields, labels, patterns and topics shows in an answer as that name.
 import assert from 'node:assert/strict';
 import { globalAgent as agent } from 'node:http';
-import { KafkaConnection } from '../../src/kafka/client.ts';
-import { errorCodeIn, errorNameOf } from '../../src/kafka/errors.ts';
-import { NO_TOPIC } from '../../src/kafka/wire/schema-topics.ts';
-import type { HostPort } from '../../src/lib/addresses.ts';
+import type { HostPort } from '../../src/common/lib/addresses.ts';
+import { KafkaConnection } from '../../src/interfaces/kafka/client.ts';
+import { errorCodeIn, errorNameOf } from '../../src/interfaces/kafka/errors.ts';
+import { NO_TOPIC } from '../../src/interfaces/kafka/wire/schema-topics.ts';
 import { type Answer, send } from './api.ts';
 
 export interface Reader {

@@ -1,8 +1,8 @@
 // Appends to the log in a directory until it is killed, and prints the synced offset: "7 synced". The value
 // of each record is its offset. Run by test/integration/log/sigkill.test.ts.
 import { randomUUID } from 'node:crypto';
-import { encodeBatch, stampBatch } from '../../src/batch/index.ts';
-import { NodeDisk, openLog } from '../../src/log/index.ts';
+import { encodeBatch, stampBatch } from '../../src/common/batch/index.ts';
+import { NodeDisk, openLog } from '../../src/storage/log/index.ts';
 
 const [directory = ''] = process.argv.slice(2);
 const { log, state, recovered } = await openLog({

@@ -1,12 +1,12 @@
 // A real log that is saved to a bucket in memory. Its logger leads and commits at once.
 import assert from 'node:assert/strict';
 import { setImmediate as turn } from 'node:timers/promises';
-import { encodeBatch, recordsOf, stampBatch } from '../../src/batch/index.ts';
-import type { Backup } from '../../src/bucket/backup.ts';
-import { findBackup, Reader, seedOf } from '../../src/bucket/index.ts';
-import { Saver } from '../../src/bucket/saver.ts';
-import { realClock } from '../../src/lib/clock.ts';
-import { type Command, encodeCommands, openLog } from '../../src/log/index.ts';
+import { encodeBatch, recordsOf, stampBatch } from '../../src/common/batch/index.ts';
+import { realClock } from '../../src/common/lib/clock.ts';
+import type { Backup } from '../../src/storage/bucket/backup.ts';
+import { findBackup, Reader, seedOf } from '../../src/storage/bucket/index.ts';
+import { Saver } from '../../src/storage/bucket/saver.ts';
+import { type Command, encodeCommands, openLog } from '../../src/storage/log/index.ts';
 import type { MemoryBucket } from './memory-bucket.ts';
 import { MemoryDisk } from './memory-disk.ts';
 

@@ -1,13 +1,13 @@
 // A real log with its cleaner. Its logger leads and commits at once.
-import { stampBatch } from '../../src/batch/index.ts';
-import { Cleaner, DEFAULT_SIZES } from '../../src/cleaner/index.ts';
+import { stampBatch } from '../../src/common/batch/index.ts';
+import { Cleaner, DEFAULT_SIZES } from '../../src/storage/cleaner/index.ts';
 import {
   type Command,
   DEFAULT_PLACE,
   encodeCommands,
   encodePack,
   type OpenOptions,
-} from '../../src/log/index.ts';
+} from '../../src/storage/log/index.ts';
 import { freshLog, nextBatch } from './log-fixture.ts';
 
 export async function cleanedLog(options: Partial<OpenOptions> = {}, capacityBytes?: number) {

@@ -1,7 +1,7 @@
 // Random lines of a few sources, in every recognized format, and their batches as a log holds them.
 import assert from 'node:assert/strict';
-import { ColumnsWriter, endOffsetOf, stampBatch, stampTime } from '../../src/batch/index.ts';
-import { atOnce } from '../../src/lib/turns.ts';
+import { ColumnsWriter, endOffsetOf, stampBatch, stampTime } from '../../src/common/batch/index.ts';
+import { atOnce } from '../../src/common/lib/turns.ts';
 import { FORMAT_LINES, NOON_MS } from './format-lines.ts';
 import { type CollectedLine, collectedBatches } from './ingest.ts';
 import type { Random } from './random.ts';

@@ -1,7 +1,7 @@
 // Requests as the chart's collector sends them, and a logger with the real service and log that takes them.
 import assert from 'node:assert/strict';
-import { plainBatches, recordsOf } from '../../src/batch/index.ts';
-import { LoggerError } from '../../src/errors.ts';
+import { plainBatches, recordsOf } from '../../src/common/batch/index.ts';
+import { LoggerError } from '../../src/common/errors.ts';
 import { send, startApi } from './api.ts';
 import { field } from './ingest.ts';
 import { BEGAN_MS } from './test-logger.ts';

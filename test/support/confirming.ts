@@ -1,5 +1,5 @@
 // A logger in memory, and dlog without a terminal, for the commands that ask only if they affect records.
-import { Tokens } from '../../src/security/index.ts';
+import { Tokens } from '../../src/common/security/index.ts';
 import { startApi } from './api.ts';
 import { runInProcess } from './cli-in-process.ts';
 import { appendTo } from './service.ts';

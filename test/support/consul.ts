@@ -5,11 +5,11 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before } from 'node:test';
-import { type ConsulCluster, startConsul } from '../../src/stack/consul.ts';
-import { type ConsulVersion, findConsul } from '../../src/stack/tools/consul.ts';
+import { type ConsulCluster, startConsul } from '../../src/tools/local-cluster/consul.ts';
+import { type ConsulVersion, findConsul } from '../../src/tools/local-cluster/tools/consul.ts';
 
-export type { ConsulCluster } from '../../src/stack/consul.ts';
-export type { ConsulServer } from '../../src/stack/consul-server.ts';
+export type { ConsulCluster } from '../../src/tools/local-cluster/consul.ts';
+export type { ConsulServer } from '../../src/tools/local-cluster/consul-server.ts';
 
 export interface TestConsulOptions {
   readonly servers?: 1 | 3;

@@ -1,5 +1,5 @@
 // A cursor of each form, with the text that 0.11.0 gives it. Programs store cursors, so these texts never change.
-import { topicTagOf } from '../../src/search/index.ts';
+import { topicTagOf } from '../../src/pod-logs/search/index.ts';
 
 const ONE = { scope: { topicId: 'id' }, offsets: new Map([[topicTagOf('id'), [7, 0]]]) };
 const SEVERAL = {

@@ -1,7 +1,7 @@
 // Looks for a text in stored bytes, however they are compressed, and requests an erasure as the leader does.
 import { globSync, readFileSync, statSync } from 'node:fs';
 import { constants, gunzipSync, zstdDecompressSync } from 'node:zlib';
-import { batchSizeAt, FIELD } from '../../src/batch/batch.ts';
+import { batchSizeAt, FIELD } from '../../src/common/batch/batch.ts';
 import {
   batchesOf,
   encodeBatch,
@@ -9,9 +9,9 @@ import {
   plainBatch,
   topicOf,
   unmerged,
-} from '../../src/batch/index.ts';
-import { decodePack, INTERNAL_TOPIC } from '../../src/log/index.ts';
+} from '../../src/common/batch/index.ts';
 import { Eraser } from '../../src/logger/erasure.ts';
+import { decodePack, INTERNAL_TOPIC } from '../../src/storage/log/index.ts';
 
 const FRAMES = [
   ['28b52ffd', (bytes) => zstdDecompressSync(bytes)],

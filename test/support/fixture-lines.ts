@@ -1,6 +1,6 @@
 // The lines of all fixtures: traces, lines with secrets, each known format, and what real pods have written.
 import { globSync, readFileSync } from 'node:fs';
-import { podLogRequests } from '../../src/stack/pod-logs.ts';
+import { podLogRequests } from '../../src/tools/local-cluster/pod-logs.ts';
 import { FORMAT_LINES } from './format-lines.ts';
 
 const FILES = ['test/fixtures/*/*.txt', 'test/compat/queries/lines.txt'];

@@ -1,10 +1,10 @@
 // A coordinator of consumer groups with a simulated clock, and a log in memory that a test can stop.
 import { setImmediate as turn } from 'node:timers/promises';
-import type { JoinRequest } from '../../src/groups/classic-member.ts';
-import { encodeAssignment, type NamedPartitions } from '../../src/groups/consumer-protocol.ts';
-import { Coordinator } from '../../src/groups/coordinator.ts';
-import { type GroupCommand, GroupTable } from '../../src/groups/table.ts';
-import { type GroupErrorCode, GroupRefusal, type GroupTopic } from '../../src/groups/types.ts';
+import type { JoinRequest } from '../../src/storage/groups/classic-member.ts';
+import { encodeAssignment, type NamedPartitions } from '../../src/storage/groups/consumer-protocol.ts';
+import { Coordinator } from '../../src/storage/groups/coordinator.ts';
+import { type GroupCommand, GroupTable } from '../../src/storage/groups/table.ts';
+import { type GroupErrorCode, GroupRefusal, type GroupTopic } from '../../src/storage/groups/types.ts';
 
 /** A group that has been idle for this long may be evicted. */
 export const WEEK_MS = 7 * 24 * 3_600_000;

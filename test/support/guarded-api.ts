@@ -1,6 +1,6 @@
 // The API of an in-memory logger over TLS with tokens, and the credentials for its clients.
 import type { TestContext } from 'node:test';
-import { ROLES, Tokens } from '../../src/security/index.ts';
+import { ROLES, Tokens } from '../../src/common/security/index.ts';
 import { type RunningApi, startApi } from './api.ts';
 import { Authority } from './authority.ts';
 

@@ -1,6 +1,6 @@
 // Random histories that are correct by construction. The model has one log, loggers that know a prefix of it, and
 // clients whose calls begin, take effect and end at separate moments.
-import type { AppendCall, HistoryLine, ReadCall, ReadRow } from '../../src/verify/index.ts';
+import type { AppendCall, HistoryLine, ReadCall, ReadRow } from '../../src/tools/verify/index.ts';
 import { header, LOGGER, OTHER } from './history.ts';
 
 interface Pending {

@@ -1,7 +1,7 @@
 // Single changes that make a correct history wrong. They return null if they do not apply, or if the result could have
 // happened.
 import assert from 'node:assert/strict';
-import type { AppendCall, FinalRead, HistoryLine, ReadCall, ReadRow } from '../../src/verify/index.ts';
+import type { AppendCall, FinalRead, HistoryLine, ReadCall, ReadRow } from '../../src/tools/verify/index.ts';
 
 /** `pick` selects one of the places where the change applies. */
 type Mutation = (lines: readonly HistoryLine[], pick: number) => HistoryLine[] | null;

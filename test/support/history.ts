@@ -9,7 +9,7 @@ import {
   type ReadRow,
   type Report,
   verifyFiles,
-} from '../../src/verify/index.ts';
+} from '../../src/tools/verify/index.ts';
 
 export const LOGGER = 'http://a:1';
 export const OTHER = 'http://b:1';

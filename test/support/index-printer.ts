@@ -1,10 +1,10 @@
 // Prints a block of the index, and what a count does with it.
-import type { OpenBlock } from '../../src/search/blocks/block.ts';
-import type { Column } from '../../src/search/blocks/column.ts';
-import { FIRST_ENTRY, PLACEHOLDERS } from '../../src/search/blocks/layout.ts';
-import { dropSure, NO, spread, UNSURE, YES } from '../../src/search/filter/match-mask.ts';
-import { planBlock, type WalkQuery } from '../../src/search/scan/block-plan.ts';
-import { wordsOf } from '../../src/search/words.ts';
+import type { OpenBlock } from '../../src/pod-logs/search/blocks/block.ts';
+import type { Column } from '../../src/pod-logs/search/blocks/column.ts';
+import { FIRST_ENTRY, PLACEHOLDERS } from '../../src/pod-logs/search/blocks/layout.ts';
+import { dropSure, NO, spread, UNSURE, YES } from '../../src/pod-logs/search/filter/match-mask.ts';
+import { planBlock, type WalkQuery } from '../../src/pod-logs/search/scan/block-plan.ts';
+import { wordsOf } from '../../src/pod-logs/search/words.ts';
 
 const VERDICTS = { [NO]: 'no', [UNSURE]: 'unsure', [YES]: 'yes' };
 

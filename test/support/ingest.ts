@@ -1,10 +1,11 @@
 // Runs the parsers of the routes for shippers without a server.
-import { Batches, type RecordSink } from '../../src/api/ingest/batches.ts';
-import type { Destination, Router } from '../../src/api/ingest/destinations.ts';
-import { readLines } from '../../src/api/ingest/lines.ts';
-import type { OtlpEncoding } from '../../src/api/ingest/otlp/encoding.ts';
-import { JSON_ENCODING, readLogs } from '../../src/api/ingest/otlp/index.ts';
-import { atOnce, type Steps } from '../../src/lib/turns.ts';
+
+import { atOnce, type Steps } from '../../src/common/lib/turns.ts';
+import { Batches, type RecordSink } from '../../src/interfaces/http/ingest/batches.ts';
+import type { Destination, Router } from '../../src/interfaces/http/ingest/destinations.ts';
+import { readLines } from '../../src/interfaces/http/ingest/lines.ts';
+import type { OtlpEncoding } from '../../src/interfaces/http/ingest/otlp/encoding.ts';
+import { JSON_ENCODING, readLogs } from '../../src/interfaces/http/ingest/otlp/index.ts';
 
 const RECORD_BYTES = 1024 * 1024;
 

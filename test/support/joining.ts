@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import * as fc from 'fast-check';
-import { Joiner } from '../../src/collector/join.ts';
-import type { Line } from '../../src/collector/line.ts';
+import { Joiner } from '../../src/pod-logs/collector/join.ts';
+import type { Line } from '../../src/pod-logs/collector/line.ts';
 
 const FIXTURES = new URL('../fixtures/', import.meta.url);
 const REAL_LINES = ['traces', 'frameworks'].flatMap((folder) =>

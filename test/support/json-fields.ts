@@ -1,9 +1,9 @@
 // JSON as any encoder may write it, and the comparison of search's two readers with JSON.parse.
 import assert from 'node:assert/strict';
 import * as fc from 'fast-check';
-import { withoutColours } from '../../src/search/fields/colours.ts';
-import { addJsonFields } from '../../src/search/fields/json.ts';
-import { entryOf } from '../../src/search/fields/parse.ts';
+import { withoutColours } from '../../src/pod-logs/search/fields/colours.ts';
+import { addJsonFields } from '../../src/pod-logs/search/fields/json.ts';
+import { entryOf } from '../../src/pod-logs/search/fields/parse.ts';
 
 const NAMES = [
   'level',

@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import { isUtf8 } from 'node:buffer';
 import * as fc from 'fast-check';
-import { recordOfLine } from '../../src/contract/elements.ts';
-import { HalfSurrogate, JsonReader, NotJson, TOKEN } from '../../src/contract/json-reader.ts';
-import { JsonScanner } from '../../src/contract/json-scanner.ts';
-import { atOnce } from '../../src/lib/turns.ts';
+import { recordOfLine } from '../../src/common/contract/elements.ts';
+import { HalfSurrogate, JsonReader, NotJson, TOKEN } from '../../src/common/contract/json-reader.ts';
+import { JsonScanner } from '../../src/common/contract/json-scanner.ts';
+import { atOnce } from '../../src/common/lib/turns.ts';
 
 const space = fc.constantFrom('', '', '', ' ', '\t', '\r\n ');
 const number = fc.stringMatching(/^-?(0|[1-9]\d{0,2}|[1-9]\d{13,20})(\.\d{1,3})?([eE][+-]?\d{1,3})?$/);

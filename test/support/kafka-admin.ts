@@ -1,5 +1,5 @@
 // The requests that tests of topics have in common.
-import { errorNameOf } from '../../src/kafka/errors.ts';
+import { errorNameOf } from '../../src/interfaces/kafka/errors.ts';
 import type { KafkaClient } from './kafka-client.ts';
 
 export const wish = (name: string, others: object = {}) => ({

@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { connect, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
-import { decodeResponse, encodeRequest } from '../../src/kafka/wire/codec.ts';
-import type { Api, Decoded, Encodable, Fields } from '../../src/kafka/wire/fields.ts';
-import { APIS, type ApiName } from '../../src/kafka/wire/schema.ts';
+import { decodeResponse, encodeRequest } from '../../src/interfaces/kafka/wire/codec.ts';
+import type { Api, Decoded, Encodable, Fields } from '../../src/interfaces/kafka/wire/fields.ts';
+import { APIS, type ApiName } from '../../src/interfaces/kafka/wire/schema.ts';
 
 const DEADLINE_MS = 60_000;
 

@@ -1,8 +1,8 @@
 // A test logger behind a Kafka protocol server, for tests of the handlers.
 import type { TestContext } from 'node:test';
-import { fetchHandlers } from '../../src/kafka/handlers/fetch.ts';
-import { offsetHandlers } from '../../src/kafka/handlers/offsets.ts';
-import { produceHandlers } from '../../src/kafka/handlers/produce.ts';
+import { fetchHandlers } from '../../src/interfaces/kafka/handlers/fetch.ts';
+import { offsetHandlers } from '../../src/interfaces/kafka/handlers/offsets.ts';
+import { produceHandlers } from '../../src/interfaces/kafka/handlers/produce.ts';
 import { KafkaClient } from './kafka-client.ts';
 import { kafkaServer, type TestServer, type TestServerOptions, TOPIC } from './kafka-server.ts';
 import { TestLogger } from './test-logger.ts';

@@ -1,8 +1,8 @@
 // A message of each API, version and direction, with a different value in every field, so swapping any two
 // fields changes the bytes.
-import { encodeRequest, encodeResponse } from '../../src/kafka/wire/codec.ts';
-import type { Field, Fields } from '../../src/kafka/wire/fields.ts';
-import { APIS, type ApiName } from '../../src/kafka/wire/schema.ts';
+import { encodeRequest, encodeResponse } from '../../src/interfaces/kafka/wire/codec.ts';
+import type { Field, Fields } from '../../src/interfaces/kafka/wire/fields.ts';
+import { APIS, type ApiName } from '../../src/interfaces/kafka/wire/schema.ts';
 
 export interface Sample {
   readonly name: ApiName;

@@ -1,17 +1,17 @@
 // A Kafka protocol server that knows one leader and one follower, to test everything in front of the log. A
 // test fails if it calls a handler that it did not provide.
-import { LoggerError } from '../../src/errors.ts';
-import { KAFKA_ERRORS } from '../../src/kafka/errors.ts';
-import { type KafkaPeer, topicIdOf } from '../../src/kafka/nodes.ts';
-import { outcome } from '../../src/kafka/outcome.ts';
-import { kafkaHandlers } from '../../src/kafka/serve.ts';
-import { BOUNDS, type KafkaOptions, KafkaServer } from '../../src/kafka/server.ts';
-import type { AdminSource } from '../../src/kafka/settings.ts';
-import type { CloseReason, Handlers } from '../../src/kafka/types.ts';
-import { NO_SETTINGS } from '../../src/log/index.ts';
-import { MemoryBudget } from '../../src/memory/memory-budget.ts';
-import { Admission } from '../../src/service/admission.ts';
-import type { LoggerService } from '../../src/service/index.ts';
+import { LoggerError } from '../../src/common/errors.ts';
+import { MemoryBudget } from '../../src/common/memory/memory-budget.ts';
+import { KAFKA_ERRORS } from '../../src/interfaces/kafka/errors.ts';
+import { type KafkaPeer, topicIdOf } from '../../src/interfaces/kafka/nodes.ts';
+import { outcome } from '../../src/interfaces/kafka/outcome.ts';
+import { kafkaHandlers } from '../../src/interfaces/kafka/serve.ts';
+import { BOUNDS, type KafkaOptions, KafkaServer } from '../../src/interfaces/kafka/server.ts';
+import type { AdminSource } from '../../src/interfaces/kafka/settings.ts';
+import type { CloseReason, Handlers } from '../../src/interfaces/kafka/types.ts';
+import { NO_SETTINGS } from '../../src/storage/log/index.ts';
+import { Admission } from '../../src/storage/operations/admission.ts';
+import type { LoggerService } from '../../src/storage/operations/index.ts';
 
 export const TOPIC = { name: 'logs', id: topicIdOf('test', 'logs') };
 

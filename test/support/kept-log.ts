@@ -1,7 +1,7 @@
 // A cleaned log with keyed records in several topics, whose commit and certain time can lag.
-import { encodeBatch, recordsOf, stampBatch } from '../../src/batch/index.ts';
-import { Cleaner, DEFAULT_SIZES } from '../../src/cleaner/index.ts';
-import { type Command, encodeCommands, FORMAT_MIN, raiseTo } from '../../src/log/index.ts';
+import { encodeBatch, recordsOf, stampBatch } from '../../src/common/batch/index.ts';
+import { Cleaner, DEFAULT_SIZES } from '../../src/storage/cleaner/index.ts';
+import { type Command, encodeCommands, FORMAT_MIN, raiseTo } from '../../src/storage/log/index.ts';
 import { cleanedLog } from './cleaned-log.ts';
 
 export const NO_RETENTION = { maxBytes: 0, maxAgeMs: 0 };

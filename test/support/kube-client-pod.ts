@@ -1,7 +1,7 @@
 // A client inside the cluster: a pod that meets the restricted Pod Security Standard, with the CAs that it
 // needs and the label that the NetworkPolicies admit. It runs the Node of the image under test.
 import assert from 'node:assert/strict';
-import type { Status } from '../../src/contract/index.ts';
+import type { Status } from '../../src/common/contract/index.ts';
 import { eventually, type Namespace } from './cluster.ts';
 import { RECOVERY_MS, type Row } from './kube-stack.ts';
 

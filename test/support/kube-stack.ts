@@ -1,7 +1,7 @@
 // The whole stack, installed from the chart into its own namespace, with the queries that tests need.
 import assert from 'node:assert/strict';
-import type { Status } from '../../src/contract/index.ts';
-import { EPOCH_ANNOTATION, ROLE_LABEL } from '../../src/kubernetes/index.ts';
+import type { Status } from '../../src/common/contract/index.ts';
+import { EPOCH_ANNOTATION, ROLE_LABEL } from '../../src/common/kubernetes/index.ts';
 import { eventually, isReady, Namespace } from './cluster.ts';
 import { signalContainer } from './kube-kill.ts';
 import { apiCall } from './kube-proxy.ts';

@@ -1,7 +1,7 @@
 // A log on a simulated disk, and small batches for it.
 import assert from 'node:assert/strict';
-import { encodeBatch, type ProducerStamp, stampBatch } from '../../src/batch/index.ts';
-import { type Log, type OpenedLog, type OpenOptions, openLog } from '../../src/log/index.ts';
+import { encodeBatch, type ProducerStamp, stampBatch } from '../../src/common/batch/index.ts';
+import { type Log, type OpenedLog, type OpenOptions, openLog } from '../../src/storage/log/index.ts';
 import { MemoryDisk, type Operation } from './memory-disk.ts';
 
 export const DIRECTORY = '/data';

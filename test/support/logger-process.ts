@@ -7,9 +7,9 @@ import { createInterface } from 'node:readline';
 import { Http, readBody } from '../../src/client/http.ts';
 import type { ClientOptions } from '../../src/client/index.ts';
 import { accessOf } from '../../src/client/settings.ts';
-import type { Status } from '../../src/contract/index.ts';
-import { inUrl } from '../../src/lib/addresses.ts';
-import { Child, type Exit } from '../../src/stack/child.ts';
+import type { Status } from '../../src/common/contract/index.ts';
+import { inUrl } from '../../src/common/lib/addresses.ts';
+import { Child, type Exit } from '../../src/tools/local-cluster/child.ts';
 import { LOGGER_CACHE, programFile } from './programs.ts';
 
 const MAIN = programFile('logger');

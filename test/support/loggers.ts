@@ -4,8 +4,8 @@ import { randomUUID } from 'node:crypto';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { inUrl } from '../../src/lib/addresses.ts';
-import { freePorts } from '../../src/stack/ports.ts';
+import { inUrl } from '../../src/common/lib/addresses.ts';
+import { freePorts } from '../../src/tools/local-cluster/ports.ts';
 import { eventually } from './eventually.ts';
 import { LOOPBACK, LoggerProcess, type LoggerSpec } from './logger-process.ts';
 

@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import * as fc from 'fast-check';
 import { RE2JS } from 're2js';
-import { createMask, UNSEARCHED } from '../../src/shipping/mask.ts';
-import { Pattern } from '../../src/shipping/pattern.ts';
+import { createMask, UNSEARCHED } from '../../src/pod-logs/shipping/mask.ts';
+import { Pattern } from '../../src/pod-logs/shipping/pattern.ts';
 
 const { raw } = String;
 

@@ -1,6 +1,6 @@
 // A bucket in memory that answers at once. It refuses to overwrite an object with other bytes.
 import assert from 'node:assert/strict';
-import type { Stores } from '../../src/bucket/index.ts';
+import type { Stores } from '../../src/storage/bucket/index.ts';
 
 export class MemoryBucket {
   /** By their full URLs. */

@@ -3,8 +3,8 @@
 // the last one before a crash. It is deterministic: randomness is passed in as a function, and the caller determines
 // the order.
 
-import { type DirectoryLock, DirectoryLockedError } from '../../src/lib/directory-lock.ts';
-import type { Disk, DiskFile, OpenMode } from '../../src/log/disk/disk.ts';
+import { type DirectoryLock, DirectoryLockedError } from '../../src/common/lib/directory-lock.ts';
+import type { Disk, DiskFile, OpenMode } from '../../src/storage/log/disk/disk.ts';
 import { MemoryDirectory, MemoryFile } from './memory-nodes.ts';
 
 export interface Operation {

@@ -10,7 +10,7 @@ export type ReadRecord = (place: {
 /** Returns a reader for the logger at `url`. Call `restore` to remove the browser globals. */
 export async function pageApi(url: string): Promise<{ readRecord: ReadRecord; restore: () => void }> {
   const restore = inBrowserOf(url);
-  const { readRecord } = (await import('../../src/page/api.ts')) as { readRecord: ReadRecord };
+  const { readRecord } = (await import('../../src/interfaces/web/api.ts')) as { readRecord: ReadRecord };
   return { readRecord, restore };
 }
 

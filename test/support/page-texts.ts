@@ -1,9 +1,9 @@
 // Texts for the page's parsers of headers and of pasted times, and what must hold for any text. Unit tests and fuzz targets share them.
 import assert from 'node:assert/strict';
 import * as fc from 'fast-check';
-import { withoutHeader } from '../../src/page/text/headers.ts';
-import { timeIn } from '../../src/page/text/pasted-time.ts';
-import { cutsOfMessage } from '../../src/page/text/shortening.ts';
+import { withoutHeader } from '../../src/interfaces/web/text/headers.ts';
+import { timeIn } from '../../src/interfaces/web/text/pasted-time.ts';
+import { cutsOfMessage } from '../../src/interfaces/web/text/shortening.ts';
 
 export const TIME = '2026-12-25 10:07:09.002';
 export const KLOG = 'E1225 10:07:09.002000       1 a.go:7] ';

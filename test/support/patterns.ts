@@ -1,7 +1,7 @@
 // A single logger with declared topics, whose clock the test moves.
-import { realClock } from '../../src/lib/clock.ts';
-import { FORMAT } from '../../src/log/index.ts';
-import { keepTopics, parseDeclaredTopics } from '../../src/service/index.ts';
+import { realClock } from '../../src/common/lib/clock.ts';
+import { FORMAT } from '../../src/storage/log/index.ts';
+import { keepTopics, parseDeclaredTopics } from '../../src/storage/operations/index.ts';
 import { serviceOn } from './service.ts';
 import { TestLogger } from './test-logger.ts';
 

@@ -1,6 +1,6 @@
 // Plays the kubelet and the controller for one workload, and gives their objects to the watcher's real state machine.
-import { recordOf } from '../../src/events/records.ts';
-import { Problems } from '../../src/events/workloads/problems.ts';
+import { recordOf } from '../../src/pod-logs/watcher/records.ts';
+import { Problems } from '../../src/pod-logs/watcher/workloads/problems.ts';
 
 export interface PodName {
   readonly name: string;

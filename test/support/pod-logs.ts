@@ -10,8 +10,8 @@
 //   ops/rightsizer          Deployment   manager     app                         JSON on stderr; they name the shop's pods
 //
 // The recording also has the namespace depot, with the ten programs of test/fixtures/failures. `--demo` stores both, and tests choose.
-import { DemoWatcher } from '../../src/stack/demo-watcher.ts';
-import * as recording from '../../src/stack/pod-logs.ts';
+import { DemoWatcher } from '../../src/tools/local-cluster/demo-watcher.ts';
+import * as recording from '../../src/tools/local-cluster/pod-logs.ts';
 
 /** The collectors' heartbeats have no namespace, and belong to neither. */
 function partOf({ resource }): 'shop' | 'depot' | undefined {

@@ -7,7 +7,7 @@ import {
   type Pod,
   podOf,
   ROLE_LABEL,
-} from '../../src/kubernetes/pods.ts';
+} from '../../src/common/kubernetes/pods.ts';
 
 type Tree = Record<string, unknown>;
 type Operation = { op: string; path: string; value: string };

@@ -2,8 +2,8 @@
 
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { guardChild } from '../../src/stack/child.ts';
-import { freePorts } from '../../src/stack/ports.ts';
+import { guardChild } from '../../src/tools/local-cluster/child.ts';
+import { freePorts } from '../../src/tools/local-cluster/ports.ts';
 import { programFile } from './programs.ts';
 
 const MAIN = programFile('producer');

@@ -8,8 +8,8 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { stringify } from 'yaml';
 import { findPrometheus, findPromtool } from '../../scripts/tools/index.ts';
-import { guardChild } from '../../src/stack/child.ts';
-import { freePorts } from '../../src/stack/ports.ts';
+import { guardChild } from '../../src/tools/local-cluster/child.ts';
+import { freePorts } from '../../src/tools/local-cluster/ports.ts';
 import { eventually } from './eventually.ts';
 import type { Owner } from './loggers.ts';
 

@@ -1,7 +1,7 @@
 // The reviews of an API server, for tests without a cluster. A token is valid if it is the name of a user that the test has added.
 import { writeFile } from 'node:fs/promises';
-import type { Attributes, Binding, Reviewer, Subject } from '../../src/contract/rbac.ts';
-import { Reviews } from '../../src/security/index.ts';
+import type { Attributes, Binding, Reviewer, Subject } from '../../src/common/contract/rbac.ts';
+import { Reviews } from '../../src/common/security/index.ts';
 import { type Answer, FakeApiServer, failure, pageOf } from './api-server.ts';
 
 const FORBIDDEN = failure(403, 'forbidden');

@@ -4,8 +4,8 @@ import { once } from 'node:events';
 import { writeFile } from 'node:fs/promises';
 import { connect, createServer, type Socket } from 'node:net';
 import { join } from 'node:path';
-import { guardChild } from '../../src/stack/child.ts';
-import { freePorts } from '../../src/stack/ports.ts';
+import { guardChild } from '../../src/tools/local-cluster/child.ts';
+import { freePorts } from '../../src/tools/local-cluster/ports.ts';
 import { Authority } from './authority.ts';
 
 export interface RemoteLink extends AsyncDisposable {

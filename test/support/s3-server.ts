@@ -7,8 +7,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { CreateBucketCommand, ListObjectsV2Command, PutObjectCommand, S3Client } from '@aws-sdk/client-s3';
 import { findSeaweedfs } from '../../scripts/tools/index.ts';
-import { Child } from '../../src/stack/child.ts';
-import { freePorts } from '../../src/stack/ports.ts';
+import { Child } from '../../src/tools/local-cluster/child.ts';
+import { freePorts } from '../../src/tools/local-cluster/ports.ts';
 import { eventually } from './eventually.ts';
 
 export const BUCKET = 'logs';

@@ -1,7 +1,7 @@
 // A leader with its bucket and its cleaner. A test runs one round of a job at a time.
-import { Bucket } from '../../src/bucket/index.ts';
-import { Cleaner, DEFAULT_SIZES } from '../../src/cleaner/index.ts';
-import { encodePack } from '../../src/log/index.ts';
+import { Bucket } from '../../src/storage/bucket/index.ts';
+import { Cleaner, DEFAULT_SIZES } from '../../src/storage/cleaner/index.ts';
+import { encodePack } from '../../src/storage/log/index.ts';
 import { leaderIn } from './bucket-leader.ts';
 import { MemoryBucket } from './memory-bucket.ts';
 

@@ -2,19 +2,19 @@
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { encodeBatch, readHeader } from '../../src/batch/index.ts';
-import { atOnce } from '../../src/lib/turns.ts';
-import { OpenBlock, readBlock } from '../../src/search/blocks/block.ts';
-import { SIZES } from '../../src/search/blocks/layout.ts';
-import { withoutColours } from '../../src/search/fields/colours.ts';
-import { readerOf } from '../../src/search/fields/entry.ts';
-import { USUAL_READING } from '../../src/search/fields/reading.ts';
-import { lineFilterOf } from '../../src/search/filter/filter-line.ts';
-import { NO, spread, UNSURE, YES } from '../../src/search/filter/match-mask.ts';
-import { BlockWriter } from '../../src/search/indexer/block-writer.ts';
-import { Records } from '../../src/search/records/records.ts';
-import { codedOf } from '../../src/search/summaries/coded.ts';
-import { fold } from '../../src/search/words.ts';
+import { encodeBatch, readHeader } from '../../src/common/batch/index.ts';
+import { atOnce } from '../../src/common/lib/turns.ts';
+import { OpenBlock, readBlock } from '../../src/pod-logs/search/blocks/block.ts';
+import { SIZES } from '../../src/pod-logs/search/blocks/layout.ts';
+import { withoutColours } from '../../src/pod-logs/search/fields/colours.ts';
+import { readerOf } from '../../src/pod-logs/search/fields/entry.ts';
+import { USUAL_READING } from '../../src/pod-logs/search/fields/reading.ts';
+import { lineFilterOf } from '../../src/pod-logs/search/filter/filter-line.ts';
+import { NO, spread, UNSURE, YES } from '../../src/pod-logs/search/filter/match-mask.ts';
+import { BlockWriter } from '../../src/pod-logs/search/indexer/block-writer.ts';
+import { Records } from '../../src/pod-logs/search/records/records.ts';
+import { codedOf } from '../../src/pod-logs/search/summaries/coded.ts';
+import { fold } from '../../src/pod-logs/search/words.ts';
 import { START_MS } from './search-model.ts';
 
 /**

@@ -1,11 +1,11 @@
 // Compares the top lines, distinct counts, shares and bytes of a logger with a naive scan of its model topics.
 import assert from 'node:assert/strict';
 import * as fc from 'fast-check';
-import { quantityReaderOf } from '../../src/search/aggregate/measure.ts';
-import { Share } from '../../src/search/aggregate/share.ts';
-import { readerOf } from '../../src/search/fields/entry.ts';
-import { queryOf } from '../../src/search/filter/query.ts';
-import { topicTagOf } from '../../src/search/index.ts';
+import { quantityReaderOf } from '../../src/pod-logs/search/aggregate/measure.ts';
+import { Share } from '../../src/pod-logs/search/aggregate/share.ts';
+import { readerOf } from '../../src/pod-logs/search/fields/entry.ts';
+import { queryOf } from '../../src/pod-logs/search/filter/query.ts';
+import { topicTagOf } from '../../src/pod-logs/search/index.ts';
 import { searched } from './search-engine.ts';
 import { batches, FIELDS, query, START_MS } from './search-model.ts';
 

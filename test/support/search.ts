@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto';
 import { rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import pino from 'pino';
-import { Searches, type SearchesOptions } from '../../src/search/host/searches.ts';
+import { Searches, type SearchesOptions } from '../../src/pod-logs/search/host/searches.ts';
 
 export function searchesOn(service: SearchesOptions['service'], options: Partial<SearchesOptions> = {}) {
   const directory = `${tmpdir()}/dlog-search-${randomUUID()}`;

@@ -5,7 +5,7 @@ import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { ConsulVersion } from '../../scripts/tools/index.ts';
-import { freePorts } from '../../src/stack/ports.ts';
+import { freePorts } from '../../src/tools/local-cluster/ports.ts';
 import { type Authority, putFile, putPair } from './authority.ts';
 import { testConsul } from './consul.ts';
 import { eventually } from './eventually.ts';

@@ -1,10 +1,10 @@
 // The real service on a given log and driver. The parts that only a whole logger has (Consul, label, statistics) are neutral.
-import { encodeBatch, type ProducerStamp, type RecordInput } from '../../src/batch/index.ts';
-import { LoggerError } from '../../src/errors.ts';
-import { realClock } from '../../src/lib/clock.ts';
-import { Appends, type AppendsParts, type PartitionLog } from '../../src/service/index.ts';
-import { Service, type ServiceParts } from '../../src/service/service.ts';
-import { randomTopicId } from '../../src/service/topics.ts';
+import { encodeBatch, type ProducerStamp, type RecordInput } from '../../src/common/batch/index.ts';
+import { LoggerError } from '../../src/common/errors.ts';
+import { realClock } from '../../src/common/lib/clock.ts';
+import { Appends, type AppendsParts, type PartitionLog } from '../../src/storage/operations/index.ts';
+import { Service, type ServiceParts } from '../../src/storage/operations/service.ts';
+import { randomTopicId } from '../../src/storage/operations/topics.ts';
 
 export const serviceOn = (
   parts: Pick<ServiceParts, 'log' | 'replicated'> & Partial<ServiceParts & AppendsParts>,

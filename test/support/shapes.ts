@@ -1,10 +1,15 @@
 // What must hold between a line's shape and the parser.
 import assert from 'node:assert/strict';
-import { ByteView } from '../../src/search/byte-view.ts';
-import { type Origin, originOf } from '../../src/search/fields/origin.ts';
-import { compactEntryOf } from '../../src/search/fields/parse.ts';
-import { USUAL_READING } from '../../src/search/fields/reading.ts';
-import { holeBounds, learnShape, MISSES_PER_ATTEMPT, shapeOf } from '../../src/search/indexer/shapes.ts';
+import { ByteView } from '../../src/pod-logs/search/byte-view.ts';
+import { type Origin, originOf } from '../../src/pod-logs/search/fields/origin.ts';
+import { compactEntryOf } from '../../src/pod-logs/search/fields/parse.ts';
+import { USUAL_READING } from '../../src/pod-logs/search/fields/reading.ts';
+import {
+  holeBounds,
+  learnShape,
+  MISSES_PER_ATTEMPT,
+  shapeOf,
+} from '../../src/pod-logs/search/indexer/shapes.ts';
 
 export const SHAPED_LINES = [
   '{"level":"info","time":"2026-01-31T12:00:00Z","msg":"paid 4711","ms":-1.5e3,"ok":true,"err":null}',

@@ -1,13 +1,13 @@
-// Random expressions and lines, and the two promises of src/search/automaton.ts: it matches as re2js does, and sieves out no match.
+// Random expressions and lines, and the two promises of src/pod-logs/search/automaton.ts: it matches as re2js does, and sieves out no match.
 import assert from 'node:assert/strict';
 import { RE2JS } from 're2js';
-import { readHeader } from '../../src/batch/index.ts';
-import { Expression } from '../../src/regexp/expression.ts';
-import { USUAL_READING } from '../../src/search/fields/reading.ts';
-import { UNSURE, YES } from '../../src/search/filter/match-mask.ts';
-import { queryOf } from '../../src/search/filter/query.ts';
-import { valueTestOf } from '../../src/search/filter/values.ts';
-import { Records } from '../../src/search/records/records.ts';
+import { readHeader } from '../../src/common/batch/index.ts';
+import { Expression } from '../../src/common/regexp/expression.ts';
+import { USUAL_READING } from '../../src/pod-logs/search/fields/reading.ts';
+import { UNSURE, YES } from '../../src/pod-logs/search/filter/match-mask.ts';
+import { queryOf } from '../../src/pod-logs/search/filter/query.ts';
+import { valueTestOf } from '../../src/pod-logs/search/filter/values.ts';
+import { Records } from '../../src/pod-logs/search/records/records.ts';
 import { columnsOf, podOf, storedLines } from './collected-lines.ts';
 import { FORMAT_LINES, NOON_MS } from './format-lines.ts';
 import type { Random } from './random.ts';

@@ -4,9 +4,9 @@ import { channel } from 'node:diagnostics_channel';
 import type { Socket } from 'node:net';
 import { Duplex } from 'node:stream';
 import type { TestContext } from 'node:test';
-import { Arbiters, type Eviction } from '../../src/memory/arbiter.ts';
-import { SocketMemory } from '../../src/memory/socket-memory.ts';
-import type { Kernel } from '../../src/memory/socket-table.ts';
+import { Arbiters, type Eviction } from '../../src/common/memory/arbiter.ts';
+import { SocketMemory } from '../../src/common/memory/socket-memory.ts';
+import type { Kernel } from '../../src/common/memory/socket-table.ts';
 
 export const KiB = 1024;
 export const MiB = 1024 * KiB;

@@ -1,7 +1,7 @@
 // Clients that send some bytes, and then neither send nor read, as if their process were frozen.
 import { connect, type Socket } from 'node:net';
-import { encodeRequest } from '../../src/kafka/wire/codec.ts';
-import { APIS } from '../../src/kafka/wire/schema.ts';
+import { encodeRequest } from '../../src/interfaces/kafka/wire/codec.ts';
+import { APIS } from '../../src/interfaces/kafka/wire/schema.ts';
 
 const WEBSOCKET =
   'Connection: upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Version: 13\r\nSec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n';

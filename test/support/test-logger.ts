@@ -7,17 +7,22 @@ import {
   plainBatches,
   recordsOf,
   stampBatch,
-} from '../../src/batch/index.ts';
-import type { LeaderAddress, LeadershipEpoch, MemberStatus, StatsSample } from '../../src/contract/index.ts';
-import { LoggerError } from '../../src/errors.ts';
-import { type Clock, realClock } from '../../src/lib/clock.ts';
-import { type Command, DEFAULT_TOPIC, encodeCommands, type OpenedLog } from '../../src/log/index.ts';
+} from '../../src/common/batch/index.ts';
+import type {
+  LeaderAddress,
+  LeadershipEpoch,
+  MemberStatus,
+  StatsSample,
+} from '../../src/common/contract/index.ts';
+import { LoggerError } from '../../src/common/errors.ts';
+import { type Clock, realClock } from '../../src/common/lib/clock.ts';
 import { Proposals } from '../../src/logger/driver/proposals.ts';
-import type { AdmissionLimits } from '../../src/service/admission.ts';
-import type { PartitionLog } from '../../src/service/index.ts';
-import { type Operated, Operator } from '../../src/service/operator.ts';
-import type { ReplicatedLog, Role } from '../../src/service/replicated-log.ts';
-import type { Service } from '../../src/service/service.ts';
+import { type Command, DEFAULT_TOPIC, encodeCommands, type OpenedLog } from '../../src/storage/log/index.ts';
+import type { AdmissionLimits } from '../../src/storage/operations/admission.ts';
+import type { PartitionLog } from '../../src/storage/operations/index.ts';
+import { type Operated, Operator } from '../../src/storage/operations/operator.ts';
+import type { ReplicatedLog, Role } from '../../src/storage/operations/replicated-log.ts';
+import type { Service } from '../../src/storage/operations/service.ts';
 import { TOPIC } from './kafka-server.ts';
 import { freshLog } from './log-fixture.ts';
 import { serviceOn } from './service.ts';

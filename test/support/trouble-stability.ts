@@ -1,5 +1,5 @@
 // Checks that the trouble list changes only when the facts do, by moving `until` over fixed lines.
-import type { TroubleRow } from '../../src/contract/trouble.ts';
+import type { TroubleRow } from '../../src/common/contract/trouble.ts';
 import { linesOf, type PodStory } from './pod-story.ts';
 import { Random, SEED } from './random.ts';
 

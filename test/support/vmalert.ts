@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { parseAllDocuments } from 'yaml';
 import { findVmalert } from '../../scripts/tools/index.ts';
-import { freePorts } from '../../src/stack/ports.ts';
+import { freePorts } from '../../src/tools/local-cluster/ports.ts';
 import { startProgram } from './alertmanager.ts';
 import { eventually } from './eventually.ts';
 import type { Owner } from './loggers.ts';

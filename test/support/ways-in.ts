@@ -1,7 +1,7 @@
 // Every way in which a line of text can reach a logger. Each sends lines to the default topic of a real service, in their order.
 import assert from 'node:assert/strict';
-import { encodeBatch } from '../../src/batch/index.ts';
-import { encodeAttribute, encodeRequests, encodeResource } from '../../src/shipping/otlp.ts';
+import { encodeBatch } from '../../src/common/batch/index.ts';
+import { encodeAttribute, encodeRequests, encodeResource } from '../../src/pod-logs/shipping/otlp.ts';
 import { send } from './api.ts';
 import { podOf } from './collected-lines.ts';
 import { NOON_MS } from './format-lines.ts';

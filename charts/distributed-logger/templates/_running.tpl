@@ -94,7 +94,7 @@ lock its clients out unannounced.
 this install lacks TLS between its pods or tokens, and a rolling update cannot turn them on. To close the install, run `kubectl --namespace {{ last . }} delete statefulset --cascade=foreground {{ $fullname }}{{ if (first .).Values.consul.enabled }} {{ $fullname }}-consul{{ end }}` and upgrade again. The records remain, appends pause until the new pods are ready, and clients then need a token unless you set api.open=true. To keep the install open, set secrets.generate=false. See docs/how-to/upgrade.md#close-an-open-install
 {{- end -}}
 
-{{/* The generated Secrets whose values Consul stores on its volumes, as JSON for src/secrets/stored.ts. Takes (list $ "namespace, or a variable for it"). */}}
+{{/* The generated Secrets whose values Consul stores on its volumes, as JSON for src/tools/secrets/stored.ts. Takes (list $ "namespace, or a variable for it"). */}}
 {{- define "distributed-logger.storedSecrets" -}}
 {{- $root := first . -}}
 {{- $secrets := list -}}
@@ -110,7 +110,7 @@ this install lacks TLS between its pods or tokens, and a rolling update cannot t
 {{- dict "secrets" $secrets "selector" $selector "advice" $advice | toJson -}}
 {{- end -}}
 
-{{/* The check of src/secrets/stored.ts, because Helm does not show why a Job failed. Takes (list $ <Consul's StatefulSet>). */}}
+{{/* The check of src/tools/secrets/stored.ts, because Helm does not show why a Job failed. Takes (list $ <Consul's StatefulSet>). */}}
 {{- define "distributed-logger.checkStoredSecrets" -}}
 {{- $namespace := (first .).Release.Namespace -}}
 {{- $set := last . -}}

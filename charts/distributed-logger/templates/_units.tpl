@@ -1,4 +1,4 @@
-{{/* Sizes and times as people write them; by the rules of src/lib/units.ts. The loggers get plain numbers. */}}
+{{/* Sizes and times as people write them; by the rules of src/common/lib/units.ts. The loggers get plain numbers. */}}
 
 {{/* A quantity, as 8Gi or 8GB, as a number of bytes. A number in a values file is a float64, whose text would be 8e+09. */}}
 {{- define "distributed-logger.bytes" -}}

@@ -1,7 +1,7 @@
 // The tokens and certificates of the alert sender. It runs for months, so it reads their files again for each request or connection.
 import { readFileSync } from 'node:fs';
 import type { ClientOptions } from '../../client/index.ts';
-import { messageOf } from '../../errors.ts';
+import { messageOf } from '../../common/errors.ts';
 import type { CommandContext } from '../context.ts';
 import { CliError } from '../failures.ts';
 import type { AlertOptions } from './alerts-options.ts';

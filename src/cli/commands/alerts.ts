@@ -1,6 +1,15 @@
 // dlog trouble --alertmanager: assembles the alert sender, and runs its rounds until it is interrupted.
 import { hash } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { LogClient } from '../../client/index.ts';
+import { accessOf, Http } from '../../client/internal.ts';
+import { PODS_TOPIC, REMOTE_TOPICS } from '../../common/contract/rbac.ts';
+import { ALERTING_KINDS } from '../../common/contract/trouble.ts';
+import { messageOf } from '../../common/errors.ts';
+import type { HostPort } from '../../common/lib/addresses.ts';
+import { deadlineSignal } from '../../common/lib/deadline.ts';
+import { type Probes, startProbes } from '../../common/lib/probes.ts';
+import { VERSION } from '../../common/version.ts';
 import {
   Alertmanager,
   createSenderMetrics,
@@ -13,16 +22,7 @@ import {
   Selection,
   Sender,
   type SenderMetrics,
-} from '../../alerts/index.ts';
-import { LogClient } from '../../client/index.ts';
-import { accessOf, Http } from '../../client/internal.ts';
-import { PODS_TOPIC, REMOTE_TOPICS } from '../../contract/rbac.ts';
-import { ALERTING_KINDS } from '../../contract/trouble.ts';
-import { messageOf } from '../../errors.ts';
-import type { HostPort } from '../../lib/addresses.ts';
-import { deadlineSignal } from '../../lib/deadline.ts';
-import { type Probes, startProbes } from '../../lib/probes.ts';
-import { VERSION } from '../../version.ts';
+} from '../../pod-logs/alerts/index.ts';
 import type { CommandContext } from '../context.ts';
 import { CliError } from '../failures.ts';
 import { authoritiesOf, headersOf, loggerAccessOf } from './alerts-credentials.ts';

@@ -3,10 +3,10 @@
 
 import { createHistogram, type RecordableHistogram } from 'node:perf_hooks';
 import { type Acknowledgement, LogClient, Producer, type ProducerOptions } from '../../client/index.ts';
-import { wholeNumber } from '../../lib/option-values.ts';
-import { grouped } from '../../lib/text.ts';
-import { BODY_MAX_BYTES } from '../../limits.ts';
-import { type Checked, LOAD_RECORD_BYTES_MIN, LoadGenerator } from '../../load/index.ts';
+import { wholeNumber } from '../../common/lib/option-values.ts';
+import { grouped } from '../../common/lib/text.ts';
+import { BODY_MAX_BYTES } from '../../common/limits.ts';
+import { type Checked, LOAD_RECORD_BYTES_MIN, LoadGenerator } from '../../tools/load/index.ts';
 import { type CommandContext, deadlineOf } from '../context.ts';
 import { examples, type OptionsOf, type Parent, runs, topicOption } from '../definition.ts';
 import { CliError } from '../failures.ts';

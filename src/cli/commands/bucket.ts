@@ -5,12 +5,12 @@ import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { setFlagsFromString } from 'node:v8';
 import { InvalidArgumentError, Option } from '@commander-js/extra-typings';
-import type { Found, SavedPartition, Stores } from '../../bucket/index.ts';
-import { LoggerError } from '../../errors.ts';
-import type { Exported, ExportOptions as RunOptions } from '../../export/index.ts';
-import { parseDurationMs, UNITS_MS } from '../../lib/duration.ts';
-import { notEmpty, wholeNumber } from '../../lib/option-values.ts';
-import { grouped, printableJson } from '../../lib/text.ts';
+import { LoggerError } from '../../common/errors.ts';
+import { parseDurationMs, UNITS_MS } from '../../common/lib/duration.ts';
+import { notEmpty, wholeNumber } from '../../common/lib/option-values.ts';
+import { grouped, printableJson } from '../../common/lib/text.ts';
+import type { Exported, ExportOptions as RunOptions } from '../../pod-logs/export/index.ts';
+import type { Found, SavedPartition, Stores } from '../../storage/bucket/index.ts';
 import { confirm } from '../confirm.ts';
 import { type CommandContext, deadlineOf, type Given, type Terminal } from '../context.ts';
 import { example, examples, type OptionsOf, type Parent, runs } from '../definition.ts';
@@ -24,14 +24,14 @@ import { takeOver } from './take-over.ts';
 
 const READ_BYTES = 1024 * 1024;
 
-type Code = typeof import('../../bucket/index.ts');
+type Code = typeof import('../../storage/bucket/index.ts');
 
 export async function withBucket<T>(
   terminal: Terminal,
   work: (code: Code, stores: Stores) => Promise<T>,
 ): Promise<T> {
   // Imported here because no other command needs the S3 client.
-  const code = await import('../../bucket/index.ts');
+  const code = await import('../../storage/bucket/index.ts');
   const ending = new AbortController();
   try {
     return await work(code, code.s3Stores(AbortSignal.any([ending.signal, terminal.signal])));
@@ -212,8 +212,8 @@ function exportTopic({ invocation, terminal }: CommandContext<ExportOptions>, so
   const { topic, partition } = invocation.options;
   return withBucket(terminal, async (code, stores) => {
     const { url, backup } = await code.findBackup(stores, source);
-    const { chunkOf, LINES } = await import('../../api/index.ts');
-    const { endOffsetOf, plainBatches, unmerged, wholeBatches } = await import('../../batch/index.ts');
+    const { chunkOf, LINES } = await import('../../interfaces/http/index.ts');
+    const { endOffsetOf, plainBatches, unmerged, wholeBatches } = await import('../../common/batch/index.ts');
     const reader = new code.Reader(stores);
     reader.remember(url, backup);
     for (const { id, start, end, partition: index } of chosen(backup.partitions, topic?.at(-1), partition)) {
@@ -255,7 +255,7 @@ export function exportTable(
       throw new CliError('usage', `${to} is inside the backup folder of a log`, {
         hint: 'choose a location outside that folder for --to',
       });
-    const tables = await import('../../export/index.ts');
+    const tables = await import('../../pod-logs/export/index.ts');
     // By default V8 lets garbage grow to three times the live heap, and the young generation to 128 MiB.
     setFlagsFromString('--heap-growing-percent=50');
     setFlagsFromString('--semi-space-growth-factor=1');
@@ -345,7 +345,7 @@ export function restoreFromBucket(
 ): Promise<void> {
   const { invocation, terminal } = context;
   return withBucket(terminal, async (code, stores) => {
-    const { RESTORE_FILE, STATE_FILE } = await import('../../log/index.ts');
+    const { RESTORE_FILE, STATE_FILE } = await import('../../storage/log/index.ts');
     if (existsSync(join(directory, STATE_FILE)))
       throw new CliError('usage', `${directory} already contains a log`, {
         hint: 'restore into a new directory',

@@ -1,7 +1,7 @@
 // The commands that operate a cluster: members and transfer.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ClientError } from '../../client/index.ts';
-import type { Membership } from '../../contract/index.ts';
+import type { Membership } from '../../common/contract/index.ts';
 import { clusterOf, confirm, yesOption } from '../confirm.ts';
 import { type CommandContext, deadlineOf } from '../context.ts';
 import { example, type Parent, runs } from '../definition.ts';

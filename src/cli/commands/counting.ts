@@ -1,7 +1,7 @@
 // Counts and statistics as dlog asks for them: to their end, however long that takes, unless the user has given a --timeout.
-import type { SearchCounts } from '../../contract/search.ts';
-import { continued, FIRST_STEP_MS } from '../../display/continued.ts';
-import { grouped } from '../../lib/text.ts';
+import type { SearchCounts } from '../../common/contract/search.ts';
+import { continued, FIRST_STEP_MS } from '../../common/display/continued.ts';
+import { grouped } from '../../common/lib/text.ts';
 import { deadlineOf } from '../context.ts';
 import { CliError } from '../failures.ts';
 import { SearchBar } from '../progress.ts';

@@ -1,6 +1,6 @@
 // What dlog erase --matching says before it asks, and when it is done.
 
-import { ERASED_TEXT, type LineErasurePlan, type PartitionLines } from '../../contract/erasure.ts';
+import { ERASED_TEXT, type LineErasurePlan, type PartitionLines } from '../../common/contract/erasure.ts';
 import { counted } from '../numbers.ts';
 import type { FileLineCount, Found, Sample } from './erase-search.ts';
 import { backupEffectsOf, leaving, OUT_OF_REACH } from './erase-text.ts';

@@ -1,7 +1,7 @@
 // Reads the lines of an erasure again: before it, to be sure of their offsets, and afterwards, so as not to rely on the loggers' report.
 import { ClientError, LogClient, type ReadRecord } from '../../client/index.ts';
-import type { PartitionLines } from '../../contract/erasure.ts';
-import type { TopicInfo } from '../../contract/index.ts';
+import type { PartitionLines } from '../../common/contract/erasure.ts';
+import type { TopicInfo } from '../../common/contract/index.ts';
 import { type CommandContext, deadlineOf } from '../context.ts';
 import { CliError } from '../failures.ts';
 import { isErased, placeOfSecret } from './erase-records.ts';

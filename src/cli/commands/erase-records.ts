@@ -1,9 +1,9 @@
 // What dlog erase --matching sees in a stored record: whether it is erased, and where it has the secret.
 import type { ReadRecord } from '../../client/index.ts';
-import { ERASED_TEXT } from '../../contract/erasure.ts';
-import { ENTRY_HEADERS } from '../../contract/loki.ts';
-import { isObject, membersIn } from '../../lib/shapes.ts';
-import type { TextOrBytes } from '../../lib/text.ts';
+import { ERASED_TEXT } from '../../common/contract/erasure.ts';
+import { ENTRY_HEADERS } from '../../common/contract/loki.ts';
+import { isObject, membersIn } from '../../common/lib/shapes.ts';
+import type { TextOrBytes } from '../../common/lib/text.ts';
 import type { Contains } from './erase-secret.ts';
 
 /** The members that an erasure keeps of a record in OTLP's JSON form, besides the attribute for the stream. */

@@ -1,11 +1,11 @@
 // Finds the lines for dlog erase --matching: all of them, or it rejects. It keeps only their offsets, and a few samples.
 import { ClientError, type FoundRecord } from '../../client/index.ts';
-import { ERASED_TEXT, LINE_ERASURE_LIMITS, type PartitionLines } from '../../contract/erasure.ts';
-import type { TopicInfo } from '../../contract/index.ts';
-import { AUDIT_TOPIC } from '../../contract/rbac.ts';
-import type { SearchHint } from '../../contract/search.ts';
-import { grouped } from '../../lib/text.ts';
-import { selects } from '../../security/index.ts';
+import { ERASED_TEXT, LINE_ERASURE_LIMITS, type PartitionLines } from '../../common/contract/erasure.ts';
+import type { TopicInfo } from '../../common/contract/index.ts';
+import { AUDIT_TOPIC } from '../../common/contract/rbac.ts';
+import type { SearchHint } from '../../common/contract/search.ts';
+import { grouped } from '../../common/lib/text.ts';
+import { selects } from '../../common/security/index.ts';
 import { deadlineOf } from '../context.ts';
 import { CliError } from '../failures.ts';
 import { counted } from '../numbers.ts';

@@ -1,7 +1,7 @@
 // Reads a file of dlog erase --containing-file, and refuses one whose lines may also be in unrelated output. No message quotes its text.
 import { createReadStream } from 'node:fs';
 import { addAbortSignal, type Readable } from 'node:stream';
-import { textIn } from '../../lib/text-input.ts';
+import { textIn } from '../../common/lib/text-input.ts';
 import type { Terminal } from '../context.ts';
 import { CliError } from '../failures.ts';
 

@@ -1,9 +1,9 @@
 // The part of dlog erase that concerns --table.
 import { existsSync } from 'node:fs';
 import { ClientError, type ErasurePlan, type TopicInfo } from '../../client/index.ts';
-import type { PartitionLines } from '../../contract/erasure.ts';
-import type { LineSearch, LivingPartition, TableSurvey } from '../../export/index.ts';
-import type { ErasedTopic } from '../../log/index.ts';
+import type { PartitionLines } from '../../common/contract/erasure.ts';
+import type { LineSearch, LivingPartition, TableSurvey } from '../../pod-logs/export/index.ts';
+import type { ErasedTopic } from '../../storage/log/index.ts';
 import { type CommandContext, deadlineOf } from '../context.ts';
 import { CliError } from '../failures.ts';
 import { Progress } from '../progress.ts';
@@ -124,7 +124,7 @@ async function sourceOf(context: CommandContext): Promise<string> {
   return bucket.backup.slice(0, bucket.backup.lastIndexOf('/backups/'));
 }
 
-type Code = typeof import('../../export/index.ts');
+type Code = typeof import('../../pod-logs/export/index.ts');
 
 function withTable<T>(
   { terminal }: CommandContext,
@@ -133,7 +133,7 @@ function withTable<T>(
   work: (code: Code, target: Parameters<Code['findLines']>[0]) => Promise<T>,
 ): Promise<T> {
   return withBucket(terminal, async (_, stores) => {
-    const code = await import('../../export/index.ts');
+    const code = await import('../../pod-logs/export/index.ts');
     let done = 0;
     let progress: Progress | undefined;
     const onProgress = (records: number, part: number): void => {

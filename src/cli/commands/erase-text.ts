@@ -1,8 +1,8 @@
 // What dlog erase says before it asks, and when it is done.
 
 import type { ErasurePlan, ErasureState } from '../../client/index.ts';
-import type { TableSurvey } from '../../export/index.ts';
-import { offsetsText } from '../../lib/spans.ts';
+import { offsetsText } from '../../common/lib/spans.ts';
+import type { TableSurvey } from '../../pod-logs/export/index.ts';
 import { counted } from '../numbers.ts';
 
 const FILES_SHOWN = 5;

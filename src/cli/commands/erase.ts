@@ -1,7 +1,7 @@
 // dlog erase. The loggers do the work. This command shows their plan, requests it, waits for it, and cleans a table, which they do not know.
 import { Option } from '@commander-js/extra-typings';
 import { ClientError, type ErasurePlan, type ErasureScope, type ErasureState } from '../../client/index.ts';
-import { notEmpty, wholeNumber } from '../../lib/option-values.ts';
+import { notEmpty, wholeNumber } from '../../common/lib/option-values.ts';
 import { clusterOf, confirm, yesOption } from '../confirm.ts';
 import { type CommandContext, deadlineOf, type Given } from '../context.ts';
 import { examples, type OptionsOf, type Parent, runs } from '../definition.ts';

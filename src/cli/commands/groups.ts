@@ -2,8 +2,8 @@
 
 import { Option } from '@commander-js/extra-typings';
 import { ClientError } from '../../client/index.ts';
-import type { GroupInfo } from '../../contract/index.ts';
-import { notEmpty, wholeNumber } from '../../lib/option-values.ts';
+import type { GroupInfo } from '../../common/contract/index.ts';
+import { notEmpty, wholeNumber } from '../../common/lib/option-values.ts';
 import { clusterOf, confirm, yesOption, yesOptionTo } from '../confirm.ts';
 import { type CommandContext, deadlineOf } from '../context.ts';
 import { example, examples, type OptionsOf, type Parent, runs } from '../definition.ts';

@@ -4,10 +4,10 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { LogClient } from '../../client/index.ts';
 import { jsonCall } from '../../client/internal.ts';
-import type { Risk, Status, Warning, WarningCode } from '../../contract/index.ts';
-import { messageOf } from '../../errors.ts';
-import { deadlineSignal } from '../../lib/deadline.ts';
-import { VERSION } from '../../version.ts';
+import type { Risk, Status, Warning, WarningCode } from '../../common/contract/index.ts';
+import { messageOf } from '../../common/errors.ts';
+import { deadlineSignal } from '../../common/lib/deadline.ts';
+import { VERSION } from '../../common/version.ts';
 import { type CommandContext, deadlineOf } from '../context.ts';
 import { example, examples, type OptionsOf, type Parent, runs } from '../definition.ts';
 import { CliError } from '../failures.ts';

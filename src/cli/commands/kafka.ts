@@ -3,10 +3,10 @@
 
 import { ClientError } from '../../client/index.ts';
 import { accessOf } from '../../client/internal.ts';
-import { messageOf } from '../../errors.ts';
-import { ConnectionClosed, KafkaConnection, NotKafka } from '../../kafka/client.ts';
-import { type HostPort, inUrl, parseHostPort } from '../../lib/addresses.ts';
-import { deadlineSignal } from '../../lib/deadline.ts';
+import { messageOf } from '../../common/errors.ts';
+import { type HostPort, inUrl, parseHostPort } from '../../common/lib/addresses.ts';
+import { deadlineSignal } from '../../common/lib/deadline.ts';
+import { ConnectionClosed, KafkaConnection, NotKafka } from '../../interfaces/kafka/client.ts';
 import { type CommandContext, deadlineOf, type Given } from '../context.ts';
 import { example, type Parent, runs } from '../definition.ts';
 import { CliError } from '../failures.ts';

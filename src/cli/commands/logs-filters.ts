@@ -1,8 +1,8 @@
 // The lines that dlog logs leaves out after the search: by stern's expressions, and as repeats of an Event.
 import { LRUCache } from 'lru-cache';
 import type { FoundRecord } from '../../client/index.ts';
-import { containerOf, eventKeyOf, isEvent } from '../../display/pod-lines.ts';
-import { messageOf } from '../../errors.ts';
+import { containerOf, eventKeyOf, isEvent } from '../../common/display/pod-lines.ts';
+import { messageOf } from '../../common/errors.ts';
 import { CliError } from '../failures.ts';
 import { writtenOf } from '../found-text.ts';
 

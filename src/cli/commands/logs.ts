@@ -1,10 +1,10 @@
 // dlog logs: prints the lines of pods in the order of time, with the words and flags of kubectl logs and stern.
 import { Option } from '@commander-js/extra-typings';
 import { ClientError, type FoundRecord } from '../../client/index.ts';
-import { gapIn } from '../../contract/search.ts';
-import { type Find, foldEvents, isEvent, takeLines } from '../../display/pod-lines.ts';
-import { deadlineSignal } from '../../lib/deadline.ts';
-import { wholeNumber } from '../../lib/option-values.ts';
+import { gapIn } from '../../common/contract/search.ts';
+import { type Find, foldEvents, isEvent, takeLines } from '../../common/display/pod-lines.ts';
+import { deadlineSignal } from '../../common/lib/deadline.ts';
+import { wholeNumber } from '../../common/lib/option-values.ts';
 import type { Given, Invocation } from '../context.ts';
 import { examples, type OptionsOf, type Parent, runs } from '../definition.ts';
 import { CliError } from '../failures.ts';

@@ -8,9 +8,9 @@ import {
   PODS_TOPIC,
   REMOTE_TOPICS,
   remoteTopicOf,
-} from '../../contract/rbac.ts';
-import { deletionIn, type SearchHint } from '../../contract/search.ts';
-import { TOPIC_NAME } from '../../lib/text.ts';
+} from '../../common/contract/rbac.ts';
+import { deletionIn, type SearchHint } from '../../common/contract/search.ts';
+import { TOPIC_NAME } from '../../common/lib/text.ts';
 import { type Behaviour, type CommandContext, deadlineOf, type Given, type Invocation } from '../context.ts';
 import { CliError } from '../failures.ts';
 import { all, listOf, moment, topic, utf8 } from '../option-values.ts';

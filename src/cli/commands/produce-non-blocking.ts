@@ -3,8 +3,8 @@
 
 import type { Readable } from 'node:stream';
 import { Shipper } from '../../client/internal.ts';
-import { grouped } from '../../lib/text.ts';
-import { textIn } from '../../lib/text-input.ts';
+import { grouped } from '../../common/lib/text.ts';
+import { textIn } from '../../common/lib/text-input.ts';
 import type { CommandContext } from '../context.ts';
 import { CliError } from '../failures.ts';
 import { counted } from '../numbers.ts';

@@ -2,7 +2,7 @@
 // input only as fast as records are acknowledged.
 import { stat } from 'node:fs/promises';
 import { type Acknowledgement, ClientError, type Producer } from '../../client/index.ts';
-import { grouped } from '../../lib/text.ts';
+import { grouped } from '../../common/lib/text.ts';
 import type { CommandContext, Given } from '../context.ts';
 import { type Parent, runs } from '../definition.ts';
 import { jsonLine } from '../output.ts';

@@ -1,6 +1,6 @@
 // The commands that get a cluster a leader at the cost of records: give-up and rebuild.
 import { ClientError, LogClient } from '../../client/index.ts';
-import type { Status } from '../../contract/index.ts';
+import type { Status } from '../../common/contract/index.ts';
 import { clusterOf, confirm, yesOption } from '../confirm.ts';
 import { type CommandContext, deadlineOf } from '../context.ts';
 import { example, type OptionsOf, type Parent, runs } from '../definition.ts';

@@ -1,6 +1,6 @@
 // dlog groups reset: finds the new offsets, asks if they skip unread records, and prints the commands that undo the reset.
 import { ClientError, LogClient, type TopicInfo } from '../../client/index.ts';
-import type { GroupInfo } from '../../contract/index.ts';
+import type { GroupInfo } from '../../common/contract/index.ts';
 import { confirmIfAny } from '../confirm.ts';
 import { type CommandContext, deadlineOf } from '../context.ts';
 import { connectionOptionsOf, shellWord } from '../location.ts';

@@ -46,7 +46,7 @@ async function restore(context: CommandContext<RestoreOptions>, directory: strin
   const { from } = invocation.options;
   if (from !== undefined) return await restoreFromBucket(context, directory, from);
   // Imported here because no other command needs the storage code.
-  const { NodeDisk, renewIdentity } = await import('../../log/index.ts');
+  const { NodeDisk, renewIdentity } = await import('../../storage/log/index.ts');
   const { formerUid, uid } = await renewIdentity({
     disk: new NodeDisk(),
     directory,
@@ -76,7 +76,7 @@ async function unquarantine(
   directory: string,
   id: string,
 ): Promise<void> {
-  const log = await import('../../log/index.ts');
+  const log = await import('../../storage/log/index.ts');
   const taken = await log.unquarantine({ disk: new log.NodeDisk(), directory, id });
   if (invocation.json) terminal.out(jsonLine({ directory, ...taken }));
   else

@@ -6,8 +6,8 @@ import {
   type FoundRecord,
   type SearchContext,
 } from '../../client/index.ts';
-import { SEARCH_PARAMETERS } from '../../contract/search.ts';
-import { type Find, isEvent, linesAround } from '../../display/pod-lines.ts';
+import { SEARCH_PARAMETERS } from '../../common/contract/search.ts';
+import { type Find, isEvent, linesAround } from '../../common/display/pod-lines.ts';
 import { type CommandContext, deadlineOf } from '../context.ts';
 import type { LineRole } from '../found-text.ts';
 

@@ -1,8 +1,8 @@
 // The pages of a search, as dlog reads them: with a progress bar, and with a note if matches may be missing.
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { SearchOptions, SearchPage } from '../../client/index.ts';
-import { gapIn } from '../../contract/search.ts';
-import { Deadline } from '../../lib/deadline.ts';
+import { gapIn } from '../../common/contract/search.ts';
+import { Deadline } from '../../common/lib/deadline.ts';
 import { CliError } from '../failures.ts';
 import { SearchBar } from '../progress.ts';
 import { noteDeletion, type SearchContext } from './matching.ts';

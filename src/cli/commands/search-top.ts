@@ -1,7 +1,7 @@
 // dlog search --highest and --lowest. The loggers must look at every match first, so this runs to its end as statistics do.
 
 import type { SearchTop, TopOptions } from '../../client/index.ts';
-import { grouped } from '../../lib/text.ts';
+import { grouped } from '../../common/lib/text.ts';
 import { CliError } from '../failures.ts';
 import { counted } from '../numbers.ts';
 import { countToEnd, requireComplete } from './counting.ts';

@@ -2,10 +2,10 @@
 
 import { InvalidArgumentError, Option } from '@commander-js/extra-typings';
 import type { SearchOptions as ClientSearch, FoundRecord } from '../../client/index.ts';
-import type { SearchHint } from '../../contract/search.ts';
-import { SEARCH_PARAMETERS, SEARCH_SORTS } from '../../contract/search.ts';
-import { notEmpty, wholeNumber } from '../../lib/option-values.ts';
-import { grouped } from '../../lib/text.ts';
+import type { SearchHint } from '../../common/contract/search.ts';
+import { SEARCH_PARAMETERS, SEARCH_SORTS } from '../../common/contract/search.ts';
+import { notEmpty, wholeNumber } from '../../common/lib/option-values.ts';
+import { grouped } from '../../common/lib/text.ts';
 import type { Given } from '../context.ts';
 import { examples, type OptionsOf, type Parent, runs } from '../definition.ts';
 import { type FoundPrintOptions, foundPrinterOf, type LineRole } from '../found-text.ts';

@@ -1,4 +1,4 @@
-// Which stored records a change of topic settings would delete. It follows the rules of cleaner/policy.ts and cleaner/budgets.ts.
+// Which stored records a change of topic settings would delete. It follows the rules of storage/cleaner/policy.ts and storage/cleaner/budgets.ts.
 // Only a limit that gets tighter can delete records. If dlog cannot measure its effect, all records count as affected.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { LogClient, type TopicInfo } from '../../client/index.ts';
@@ -9,7 +9,7 @@ import {
   settingsOf,
   type TopicSettings,
   withChanges,
-} from '../../log/index.ts';
+} from '../../storage/log/index.ts';
 import { type CommandContext, deadlineOf } from '../context.ts';
 import { ageText, counted, quantityText } from '../numbers.ts';
 import { lookUp, recordsIn } from './topic-lookup.ts';

@@ -2,8 +2,8 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { LogClient } from '../../client/index.ts';
-import type { BucketStatus, LeadershipEpoch, Status } from '../../contract/index.ts';
-import { deadlineSignal } from '../../lib/deadline.ts';
+import type { BucketStatus, LeadershipEpoch, Status } from '../../common/contract/index.ts';
+import { deadlineSignal } from '../../common/lib/deadline.ts';
 import { type CommandContext, deadlineOf } from '../context.ts';
 import { example, type OptionsOf, type Parent, runs } from '../definition.ts';
 import { jsonLine, line, memberTable, table } from '../output.ts';

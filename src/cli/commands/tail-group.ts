@@ -1,7 +1,7 @@
 // dlog tail --group: where a consumer group continues, and the commits of what was printed. A record is committed only after it was
 // printed, so after a crash some are printed again. Only a filter or --from skips records.
 import { ClientError } from '../../client/index.ts';
-import type { GroupInfo } from '../../contract/index.ts';
+import type { GroupInfo } from '../../common/contract/index.ts';
 import { type CommandContext, deadlineOf } from '../context.ts';
 import { counted } from '../numbers.ts';
 import type { Start } from '../option-values.ts';

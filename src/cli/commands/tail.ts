@@ -3,7 +3,7 @@
 
 import { Option } from '@commander-js/extra-typings';
 import { ClientError, type ReadRecord } from '../../client/index.ts';
-import { notEmpty, wholeNumber } from '../../lib/option-values.ts';
+import { notEmpty, wholeNumber } from '../../common/lib/option-values.ts';
 import { confirmIfAny, yesOptionTo } from '../confirm.ts';
 import { type CommandContext, deadlineOf, type Given } from '../context.ts';
 import { examples, type OptionsOf, type Parent, partitionOption, runs, topicOption } from '../definition.ts';

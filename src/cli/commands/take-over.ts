@@ -1,7 +1,7 @@
 // dlog bucket export --take-over: gives a restored log the files of its original in a table.
 import { existsSync } from 'node:fs';
-import type { Stores } from '../../bucket/index.ts';
-import type { Takeover } from '../../export/index.ts';
+import type { Takeover } from '../../pod-logs/export/index.ts';
+import type { Stores } from '../../storage/bucket/index.ts';
 import { confirm } from '../confirm.ts';
 import type { CommandContext } from '../context.ts';
 import { CliError } from '../failures.ts';
@@ -14,7 +14,7 @@ export async function takeOver(
   to: string,
 ): Promise<void> {
   const { invocation, terminal } = context;
-  const tables = await import('../../export/index.ts');
+  const tables = await import('../../pod-logs/export/index.ts');
   const noTable = new CliError('failed', `${to} contains no table, so nothing was taken over`, {
     hint: 'check --to; a new table needs no takeover',
   });

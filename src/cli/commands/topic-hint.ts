@@ -1,6 +1,6 @@
 // rpk and nats take the topic as the first argument. To dlog that is a text or a word of a query, which is valid, so it can only hint.
-import { deadlineSignal } from '../../lib/deadline.ts';
-import { TOPIC_NAME } from '../../lib/text.ts';
+import { deadlineSignal } from '../../common/lib/deadline.ts';
+import { TOPIC_NAME } from '../../common/lib/text.ts';
 import type { CommandContext } from '../context.ts';
 
 const ASK_MS = 500;

@@ -2,10 +2,10 @@
 
 import { InvalidArgumentError, Option } from '@commander-js/extra-typings';
 import type { TopicChange, TopicInfo } from '../../client/index.ts';
-import { UNITS_MS } from '../../lib/duration.ts';
-import { notEmpty, wholeNumber } from '../../lib/option-values.ts';
-import { withoutUnit } from '../../lib/units.ts';
-import type { SettingChanges } from '../../log/index.ts';
+import { UNITS_MS } from '../../common/lib/duration.ts';
+import { notEmpty, wholeNumber } from '../../common/lib/option-values.ts';
+import { withoutUnit } from '../../common/lib/units.ts';
+import type { SettingChanges } from '../../storage/log/index.ts';
 import { confirmIfAny, yesOptionTo } from '../confirm.ts';
 import { type CommandContext, deadlineOf, type Given } from '../context.ts';
 import { example, examples, type OptionsOf, type Parent, runs } from '../definition.ts';

@@ -1,7 +1,7 @@
 // dlog topics trim.
 import { ClientError } from '../../client/index.ts';
-import { wholeNumber } from '../../lib/option-values.ts';
-import { offsetsText } from '../../lib/spans.ts';
+import { wholeNumber } from '../../common/lib/option-values.ts';
+import { offsetsText } from '../../common/lib/spans.ts';
 import { confirmIfAny, unlessForbidden, yesOption } from '../confirm.ts';
 import { type CommandContext, deadlineOf } from '../context.ts';
 import { example, type OptionsOf, type Parent, runs } from '../definition.ts';

@@ -1,9 +1,14 @@
 // dlog trouble: the workloads that are broken, and why. The loggers decide the rows, so the page and MCP show the same.
 import type { SearchPattern, SearchTrouble, TroubleRow } from '../../client/index.ts';
-import { TROUBLE_PARAMETERS } from '../../contract/trouble.ts';
-import { groupsByCause, othersLabelOf, urgencyLabelOf, wordingOf } from '../../display/trouble-groups.ts';
-import { wholeNumber } from '../../lib/option-values.ts';
-import { grouped } from '../../lib/text.ts';
+import { TROUBLE_PARAMETERS } from '../../common/contract/trouble.ts';
+import {
+  groupsByCause,
+  othersLabelOf,
+  urgencyLabelOf,
+  wordingOf,
+} from '../../common/display/trouble-groups.ts';
+import { wholeNumber } from '../../common/lib/option-values.ts';
+import { grouped } from '../../common/lib/text.ts';
 import type { Invocation } from '../context.ts';
 import { examples, type OptionsOf, type Parent, runs } from '../definition.ts';
 import { CliError } from '../failures.ts';

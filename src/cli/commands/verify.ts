@@ -1,6 +1,6 @@
 // dlog load records a workload; dlog verify checks such histories, or compares the logs of the loggers.
 import { randomBytes } from 'node:crypto';
-import { baseUrl, wholeNumber } from '../../lib/option-values.ts';
+import { baseUrl, wholeNumber } from '../../common/lib/option-values.ts';
 import {
   fileSink,
   HistoryError,
@@ -10,7 +10,7 @@ import {
   type SummaryLine,
   verifyFiles,
   verifyLive,
-} from '../../verify/index.ts';
+} from '../../tools/verify/index.ts';
 import type { CommandContext, Given } from '../context.ts';
 import { examples, type OptionsOf, type Parent, partitionOption, runs, topicOption } from '../definition.ts';
 import { CliError } from '../failures.ts';

@@ -2,7 +2,7 @@
 // The protocol needs one WebSocket for each connection.
 import { Duplex, Readable, Writable } from 'node:stream';
 import type { KubeConfig, PortForward } from '@kubernetes/client-node';
-import { messageOf } from '../../errors.ts';
+import { messageOf } from '../../common/errors.ts';
 
 export interface ForwardTarget {
   readonly namespace: string;

@@ -2,8 +2,8 @@
 import { existsSync } from 'node:fs';
 import { delimiter } from 'node:path';
 import type { KubeConfig } from '@kubernetes/client-node';
-import { messageOf } from '../../errors.ts';
-import { proxyFor } from '../../lib/proxy.ts';
+import { messageOf } from '../../common/errors.ts';
+import { proxyFor } from '../../common/lib/proxy.ts';
 import { CliError, NoKubeconfig } from '../failures.ts';
 
 export function configure(

@@ -4,8 +4,8 @@
 // to a release that has a ClusterRole, which takes an administrator of the cluster. Otherwise, and if no token names the user to the
 // cluster, dlog requests a token of the release's ServiceAccount for administrators. Only loggers accept that one.
 import type { V1ClusterRole, V1SelfSubjectReview, V1SelfSubjectRulesReview } from '@kubernetes/client-node';
-import { AUDIENCE, REQUESTER } from '../../contract/rbac.ts';
-import { type ApiClient, ApiServerError, isRefusal } from '../../kubernetes/index.ts';
+import { AUDIENCE, REQUESTER } from '../../common/contract/rbac.ts';
+import { type ApiClient, ApiServerError, isRefusal } from '../../common/kubernetes/index.ts';
 import { CliError } from '../failures.ts';
 
 /** On the loggers' pods. Names that ServiceAccount. */

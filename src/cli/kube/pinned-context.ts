@@ -1,7 +1,7 @@
 // A context of the kubeconfig as it was at one moment, for a command that connects many times. The name alone is not enough: kubens
 // changes a context's namespace, and many tools write every cluster's kubeconfig with the same names.
 import type { KubeConfig } from '@kubernetes/client-node';
-import { newKubeConfig } from '../../kubernetes/index.ts';
+import { newKubeConfig } from '../../common/kubernetes/index.ts';
 import { CliError } from '../failures.ts';
 import type { GlobalOptions } from '../global-options.ts';
 import { configure, loadFiles } from './kubeconfig.ts';

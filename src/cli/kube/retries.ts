@@ -1,7 +1,7 @@
 // Repeats calls to the API server after failures that usually pass: a broken connection, throttling, a load balancer without a backend.
 // A refused connection, an unknown host or a bad certificate fails at once, because waiting would only hide the message.
-import { ApiServerError } from '../../kubernetes/index.ts';
-import { pause } from '../../lib/backoff.ts';
+import { ApiServerError } from '../../common/kubernetes/index.ts';
+import { pause } from '../../common/lib/backoff.ts';
 
 const PAUSES_MS = [100, 500, 1000, 2000];
 const TRANSIENT_STATUSES: readonly unknown[] = [429, 502, 503, 504];

@@ -1,7 +1,7 @@
 // The token that `dlog --kube` presents to loggers that do not ask Kubernetes about access: the administrator's, which the chart generated.
 //
 // Anybody who can create a pod can name a Secret in its annotation. So dlog sends no other Secret, whatever the user may read.
-import { type ApiClient, ApiServerError, isRefusal } from '../../kubernetes/index.ts';
+import { type ApiClient, ApiServerError, isRefusal } from '../../common/kubernetes/index.ts';
 import { CliError } from '../failures.ts';
 
 /** On the loggers' pods. Names that Secret, which is in their namespace. */

@@ -1,6 +1,6 @@
 // The text of a tool's answer. It is bounded in bytes, and each line that may contain a pod's words begins with a mark. A pod cannot write
 // an unmarked line, because only line feeds end a line here, and each gets the mark.
-import { oneLine, printableLines } from '../../lib/text.ts';
+import { oneLine, printableLines } from '../../common/lib/text.ts';
 import { localTime } from '../found-text.ts';
 
 /** As JSON. With the fixed sentences, an answer stays below 20,000. A row is left out rather than cut below `rowMin`. */

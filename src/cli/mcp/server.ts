@@ -5,7 +5,7 @@ import { stripVTControlCharacters } from 'node:util';
 import { McpServer } from '@modelcontextprotocol/server';
 import { serveStdio } from '@modelcontextprotocol/server/stdio';
 import { prettifyError } from 'zod';
-import { VERSION } from '../../version.ts';
+import { VERSION } from '../../common/version.ts';
 import { parseArguments } from '../arguments.ts';
 import { searching } from '../commands/matching.ts';
 import { workloadsQueryOf } from '../commands/trouble.ts';

@@ -1,7 +1,7 @@
 // The tools of dlog mcp. Each runs dlog's own commands, so agents and people get the same answer.
 import * as z from 'zod';
 import type { FoundRecord, SearchPage } from '../../client/index.ts';
-import { PATTERN_SORTS } from '../../contract/search.ts';
+import { PATTERN_SORTS } from '../../common/contract/search.ts';
 import { noteDeletion, noteHints, noteNoMatch, quoted, type SearchContext } from '../commands/matching.ts';
 import { searchOf } from '../commands/page.ts';
 import { patterns } from '../commands/patterns.ts';

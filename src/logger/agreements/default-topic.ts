@@ -4,11 +4,11 @@
 // The first name is not in the log. A rename is a command: it must be ordered with the creation of topics, and it takes the groups'
 // offsets along.
 import { LRUCache } from 'lru-cache';
-import { messageOf } from '../../errors.ts';
-import { MEMBERS_MAX } from '../../limits.ts';
-import type { LogTables } from '../../log/index.ts';
-import type { DefaultName, Profile } from '../../peers/index.ts';
-import { majorityOf } from '../../replica/index.ts';
+import { messageOf } from '../../common/errors.ts';
+import { MEMBERS_MAX } from '../../common/limits.ts';
+import type { DefaultName, Profile } from '../../consensus/peers/index.ts';
+import { majorityOf } from '../../consensus/replica/index.ts';
+import type { LogTables } from '../../storage/log/index.ts';
 import type { PeerNotes } from './peer-notes.ts';
 
 /** Leaves room for loggers that are no members. */

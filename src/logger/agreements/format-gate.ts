@@ -1,7 +1,7 @@
 // Decides whether the leader may raise the format level. It may unless that would lock out a logger that is known to need the
 // present one. A member that this logger has never seen is no obstacle, or one dead machine would stop every new feature. That
 // is safe: the majority that elected the leader was connected to it, so it is known to read the new level.
-import { FORMAT_MIN } from '../../log/index.ts';
+import { FORMAT_MIN } from '../../storage/log/index.ts';
 import type { PeerNotes } from './peer-notes.ts';
 
 export interface FormatGateParts {

@@ -1,10 +1,10 @@
-// The settings by which each member would delete records, as their profiles announce them. cleaner/policy.ts combines them.
+// The settings by which each member would delete records, as their profiles announce them. storage/cleaner/policy.ts combines them.
 import { hash } from 'node:crypto';
-import type { KeepSettings, MemberSettings } from '../../cleaner/index.ts';
-import { BUCKET_OFF, type LoggerConfig } from '../../config.ts';
-import { MEMBERS_MAX } from '../../limits.ts';
-import type { Profile } from '../../peers/index.ts';
-import { majorityOf } from '../../replica/index.ts';
+import { BUCKET_OFF, type LoggerConfig } from '../../common/config.ts';
+import { MEMBERS_MAX } from '../../common/limits.ts';
+import type { Profile } from '../../consensus/peers/index.ts';
+import { majorityOf } from '../../consensus/replica/index.ts';
+import type { KeepSettings, MemberSettings } from '../../storage/cleaner/index.ts';
 
 export const digestOf = (value: unknown): string => hash('sha256', JSON.stringify(value), 'base64url');
 

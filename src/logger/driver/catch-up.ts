@@ -3,8 +3,8 @@
 // Under load a follower's commit always trails the leader's, so it is not compared with the newest one. The follower takes
 // one commit that the leader sent as its goal, and the next goal only when it has reached that one.
 
-import type { State } from '../../replica/index.ts';
-import type { CatchUp } from '../../service/index.ts';
+import type { State } from '../../consensus/replica/index.ts';
+import type { CatchUp } from '../../storage/operations/index.ts';
 import { commitIsCurrent } from './status.ts';
 
 /** A follower that needs longer to reach a commit of the leader is far behind. */

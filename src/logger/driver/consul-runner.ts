@@ -1,10 +1,10 @@
-// Carries out the core's calls to Consul and reports their results. It decides and retries nothing; src/consul sets the deadline of
+// Carries out the core's calls to Consul and reports their results. It decides and retries nothing; src/consensus/consul sets the deadline of
 // each call. A failure is logged once, until the same call works again. Otherwise a token that may read but not lock would leave the
 // loggers without a leader and without an explanation.
 
-import type { ConsulError, Register, Session, Sessions } from '../../consul/index.ts';
-import { messageOf } from '../../errors.ts';
-import type { Effect, Event } from '../../replica/index.ts';
+import { messageOf } from '../../common/errors.ts';
+import type { ConsulError, Register, Session, Sessions } from '../../consensus/consul/index.ts';
+import type { Effect, Event } from '../../consensus/replica/index.ts';
 
 type Wanted = 'open a session' | 'read the register' | 'write the register';
 type Of<T extends Effect['type']> = Extract<Effect, { type: T }>;

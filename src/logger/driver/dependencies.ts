@@ -1,11 +1,12 @@
 // The driver's dependencies, as small interfaces: the product passes the real ones, the simulation its own.
-import type { Register, Sessions } from '../../consul/index.ts';
-import type { LeaderFault } from '../../contract/index.ts';
+
+import type { LeaderFault } from '../../common/contract/index.ts';
+import type { Clock } from '../../common/lib/clock.ts';
+import type { Register, Sessions } from '../../consensus/consul/index.ts';
+import type { PeerAddress, Transport } from '../../consensus/peers/index.ts';
+import type { Member, Rules, Seed, Timings } from '../../consensus/replica/index.ts';
 import type { MembersChange, StopwatchHooks, TransferReason } from '../../leadership/index.ts';
-import type { Clock } from '../../lib/clock.ts';
-import type { Log, StateFile } from '../../log/index.ts';
-import type { PeerAddress, Transport } from '../../peers/index.ts';
-import type { Member, Rules, Seed, Timings } from '../../replica/index.ts';
+import type { Log, StateFile } from '../../storage/log/index.ts';
 
 export interface DriverOptions extends StopwatchHooks {
   readonly self: Member;

@@ -1,10 +1,9 @@
-// Carries out the effects of the replication core and passes events to it. The rules are in src/replica, except 9 (proposals.ts). It
+// Carries out the effects of the replication core and passes events to it. The rules are in src/consensus/replica, except 9 (proposals.ts). It
 // processes one event after another, sends bytes to the followers, and holds the appends that wait.
 
-import type { ProducerStamp } from '../../batch/index.ts';
-import type { AppendResult, LeaderFault, MemberStatus } from '../../contract/index.ts';
-import { LoggerError } from '../../errors.ts';
-import { ElectionStopwatch, MemberWatch } from '../../leadership/index.ts';
+import type { ProducerStamp } from '../../common/batch/index.ts';
+import type { AppendResult, LeaderFault, MemberStatus } from '../../common/contract/index.ts';
+import { LoggerError } from '../../common/errors.ts';
 import {
   ALL_RULES,
   DEFAULT_TIMINGS,
@@ -13,8 +12,9 @@ import {
   type Message,
   Replica,
   whyLeaderless,
-} from '../../replica/index.ts';
-import type { CatchUp, ReplicatedLog, Role, TransferReason } from '../../service/index.ts';
+} from '../../consensus/replica/index.ts';
+import { ElectionStopwatch, MemberWatch } from '../../leadership/index.ts';
+import type { CatchUp, ReplicatedLog, Role, TransferReason } from '../../storage/operations/index.ts';
 import { CatchUpWatch } from './catch-up.ts';
 import { ConsulRunner } from './consul-runner.ts';
 import type { DriverOptions } from './dependencies.ts';

@@ -1,11 +1,11 @@
 // Carries out the core's changes of the log and the state file, and reports when they are durable. The core requests one change at a
 // time. If the disk is full, it waits for space; any other failure is fatal.
 
-import { batchesProblem, endOffsetOf } from '../../batch/index.ts';
-import { LoggerError } from '../../errors.ts';
-import type { Clock } from '../../lib/clock.ts';
-import { assertKnownAttributes, type Log, RefusedError, type StateFile } from '../../log/index.ts';
-import type { DurableState, Effect, Event, LogView } from '../../replica/index.ts';
+import { batchesProblem, endOffsetOf } from '../../common/batch/index.ts';
+import { LoggerError } from '../../common/errors.ts';
+import type { Clock } from '../../common/lib/clock.ts';
+import type { DurableState, Effect, Event, LogView } from '../../consensus/replica/index.ts';
+import { assertKnownAttributes, type Log, RefusedError, type StateFile } from '../../storage/log/index.ts';
 
 /** After a full disk prevented storing an epoch entry or a state, retry after this time. */
 const ROOM_RETRY_MS = 200;

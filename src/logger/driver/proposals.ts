@@ -8,10 +8,10 @@ import {
   SEQUENCE_MODULUS,
   stampBatch,
   topicOf,
-} from '../../batch/index.ts';
-import type { AppendResult } from '../../contract/index.ts';
-import { type ErrorCode, LoggerError } from '../../errors.ts';
-import type { Log, LogOffset } from '../../log/index.ts';
+} from '../../common/batch/index.ts';
+import type { AppendResult } from '../../common/contract/index.ts';
+import { type ErrorCode, LoggerError } from '../../common/errors.ts';
+import type { Log, LogOffset } from '../../storage/log/index.ts';
 
 /** Appends that may wait for the end of a transfer. */
 const HELD_MAX = 10_000;

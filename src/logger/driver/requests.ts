@@ -1,5 +1,5 @@
 // Requests to the core that a later effect answers: transfers, confirmations of leadership, and rebuilds of the register.
-import { LoggerError } from '../../errors.ts';
+import { LoggerError } from '../../common/errors.ts';
 import {
   type Effect,
   type Event,
@@ -7,7 +7,7 @@ import {
   offsetsInDoubt,
   rangeText,
   type State,
-} from '../../replica/index.ts';
+} from '../../consensus/replica/index.ts';
 
 interface Asked<T> {
   readonly resolve: (value: T) => void;

@@ -1,6 +1,6 @@
 // Translates the core's state for the API, the status page and the metrics: members, followers, and whether the commit is current.
-import type { MemberStatus } from '../../contract/index.ts';
-import type { State } from '../../replica/index.ts';
+import type { MemberStatus } from '../../common/contract/index.ts';
+import type { State } from '../../consensus/replica/index.ts';
 
 /** `apis`: base URL of a logger's API by its id, where it is known. */
 export function memberStatus(s: Readonly<State>, apis: ReadonlyMap<string, string>): MemberStatus[] {

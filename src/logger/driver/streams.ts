@@ -1,12 +1,12 @@
 // Sends the log to followers, over one stream per connection. The core opens, stops and restarts the streams. Both ends of a stream also
 // compare the CRC of the last batch that they share: see `differenceFrom`.
 
-import { baseOffsetOf, crcOf, endOffsetOf } from '../../batch/index.ts';
-import type { Clock } from '../../lib/clock.ts';
-import { CHUNK_BYTES, WINDOW_BYTES } from '../../limits.ts';
-import type { Log } from '../../log/index.ts';
-import type { Transport } from '../../peers/index.ts';
-import type { Effect, Event, Position, SharedBatch, State } from '../../replica/index.ts';
+import { baseOffsetOf, crcOf, endOffsetOf } from '../../common/batch/index.ts';
+import type { Clock } from '../../common/lib/clock.ts';
+import { CHUNK_BYTES, WINDOW_BYTES } from '../../common/limits.ts';
+import type { Transport } from '../../consensus/peers/index.ts';
+import type { Effect, Event, Position, SharedBatch, State } from '../../consensus/replica/index.ts';
+import type { Log } from '../../storage/log/index.ts';
 
 type StreamEffect = Extract<Effect, { type: 'stream' | 'stream-stop' | 'stream-restart' }>;
 

@@ -1,11 +1,11 @@
 // The states in which appends fail or soon will. Each check describes its state, or returns null. watch.ts reports them.
-import type { CriticalNode, Status, WarningCode } from '../../contract/index.ts';
+import type { CriticalNode, Status, WarningCode } from '../../common/contract/index.ts';
+import { grouped } from '../../common/lib/text.ts';
+import { RESERVE_BYTES } from '../../common/limits.ts';
+import { OLDEST_RELEASE, type WireTransport } from '../../consensus/peers/index.ts';
+import type { State } from '../../consensus/replica/index.ts';
 import { type LabelKeeper, ROUTE_OBSTACLES, type Routing } from '../../leadership/index.ts';
-import { grouped } from '../../lib/text.ts';
-import { RESERVE_BYTES } from '../../limits.ts';
-import { OLDEST_RELEASE, type WireTransport } from '../../peers/index.ts';
-import type { State } from '../../replica/index.ts';
-import type { Topics } from '../../service/index.ts';
+import type { Topics } from '../../storage/operations/index.ts';
 
 export interface Check {
   readonly code: WarningCode;

@@ -1,5 +1,5 @@
 // Remembers when the leader last heard each collector, for the trouble list. Only collectors with a heartbeat can be missed.
-import type { Sample } from '../../api/index.ts';
+
 import {
   blindnessText,
   CURRENT_MS,
@@ -7,8 +7,9 @@ import {
   type Unheard,
   type UnheardCluster,
   type Unwatched,
-} from '../../contract/collectors.ts';
-import { REMOTE_NODES_MAX } from '../../limits.ts';
+} from '../../common/contract/collectors.ts';
+import { REMOTE_NODES_MAX } from '../../common/limits.ts';
+import type { Sample } from '../../interfaces/http/index.ts';
 import type { Check } from './checks.ts';
 
 /** A node's collector sends a heartbeat every minute, and the pod for Events more often. */

@@ -1,7 +1,7 @@
 // Connects the checks of health to the parts of a logger.
-import type { Status } from '../../contract/index.ts';
-import { segmentSizeOf } from '../../limits.ts';
-import type { Service } from '../../service/index.ts';
+import type { Status } from '../../common/contract/index.ts';
+import { segmentSizeOf } from '../../common/limits.ts';
+import type { Service } from '../../storage/operations/index.ts';
 import type { LoggerContext } from '../cluster.ts';
 import { quarantinesIn } from '../data-directory.ts';
 import type { ReplicationDriver } from '../driver/index.ts';

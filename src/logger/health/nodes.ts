@@ -1,6 +1,6 @@
 // Finds the nodes whose lines do not arrive. Each collector prints a heartbeat every minute, and sends it on from its log file.
 import type { V1Node, V1Taint } from '@kubernetes/client-node';
-import { type ApiClient, pagesOf } from '../../kubernetes/index.ts';
+import { type ApiClient, pagesOf } from '../../common/kubernetes/index.ts';
 import { CONDITION_TAINTS } from '../placement/nodes.ts';
 
 const LIST_EVERY_MS = 60_000;

@@ -1,7 +1,7 @@
 // Runs the checks, and reports what they find: in the log, as a Kubernetes event, and in the status.
 import type { Logger as PinoLogger } from 'pino';
-import type { Warning, WarningCode } from '../../contract/index.ts';
-import type { LoggerChange } from '../../kubernetes/index.ts';
+import type { Warning, WarningCode } from '../../common/contract/index.ts';
+import type { LoggerChange } from '../../common/kubernetes/index.ts';
 import type { Check } from './checks.ts';
 
 const LOG_EVERY_MS = 60_000;

@@ -1,6 +1,7 @@
 // Counts what a store bills: requests, and the bytes of objects.
-import type { Meter } from '../../bucket/index.ts';
-import { beginAtZero, type Instruments } from '../../lib/metrics.ts';
+
+import { beginAtZero, type Instruments } from '../../common/lib/metrics.ts';
+import type { Meter } from '../../storage/bucket/index.ts';
 
 export function bucketMeter({ counter }: Instruments): Meter {
   const requests = beginAtZero(

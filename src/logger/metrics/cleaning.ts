@@ -1,8 +1,9 @@
 // The metrics of retention by topic, budgets, compaction and merging, read at a scrape.
-import type { CleanerFigures } from '../../cleaner/index.ts';
-import type { TopicUsage } from '../../contract/index.ts';
-import { bit, type Instruments } from '../../lib/metrics.ts';
-import type { LoggerService } from '../../service/index.ts';
+
+import type { TopicUsage } from '../../common/contract/index.ts';
+import { bit, type Instruments } from '../../common/lib/metrics.ts';
+import type { CleanerFigures } from '../../storage/cleaner/index.ts';
+import type { LoggerService } from '../../storage/operations/index.ts';
 import { namespaceShortageOf } from '../health/checks.ts';
 
 export function cleaningMetrics(

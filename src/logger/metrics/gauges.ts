@@ -1,18 +1,18 @@
 // The gauges of a logger. Each is read from the parts of the program at a scrape, so no second copy of a value can be stale.
 import { statfs } from 'node:fs/promises';
-import type { Api } from '../../api/index.ts';
-import type { Election } from '../../consul/index.ts';
-import type { CriticalNode } from '../../contract/index.ts';
-import type { Kubernetes } from '../../kubernetes/index.ts';
+import type { CriticalNode } from '../../common/contract/index.ts';
+import type { Kubernetes } from '../../common/kubernetes/index.ts';
+import { bit, type Instruments } from '../../common/lib/metrics.ts';
+import type { Election } from '../../consensus/consul/index.ts';
+import type { Api } from '../../interfaces/http/index.ts';
 import {
   type LabelKeeper,
   type LeadershipHistory,
   leadershipGauges,
   type Routing,
 } from '../../leadership/index.ts';
-import { bit, type Instruments } from '../../lib/metrics.ts';
-import { type DurableLog, PARTITIONS_MAX } from '../../log/index.ts';
-import type { Admission, Groups } from '../../service/index.ts';
+import { type DurableLog, PARTITIONS_MAX } from '../../storage/log/index.ts';
+import type { Admission, Groups } from '../../storage/operations/index.ts';
 import {
   commitStalledMs,
   type FollowerState,

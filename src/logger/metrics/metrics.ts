@@ -1,14 +1,14 @@
 // The counters and histograms of a logger, and the hooks through which its parts update them. The gauges are in gauges.ts. No label has a
 // value that a client chose, so the number of time series is bounded. `npm run docs` renders docs/reference/metrics.md from both files.
 import type { Logger as PinoLogger } from 'pino';
-import type { ApiMetrics } from '../../api/index.ts';
-import type { CallReport } from '../../consul/index.ts';
-import { LOGGER_ERRORS } from '../../errors.ts';
-import { CLOSE_REASONS, type KafkaMetrics } from '../../kafka/index.ts';
-import type { KubernetesHooks } from '../../kubernetes/index.ts';
+import { LOGGER_ERRORS } from '../../common/errors.ts';
+import type { KubernetesHooks } from '../../common/kubernetes/index.ts';
+import { beginAtZero, FAST_SECONDS, type Instruments, tallyFromZero } from '../../common/lib/metrics.ts';
+import type { CallReport } from '../../consensus/consul/index.ts';
+import type { WireMetrics } from '../../consensus/peers/index.ts';
+import type { ApiMetrics } from '../../interfaces/http/index.ts';
+import { CLOSE_REASONS, type KafkaMetrics } from '../../interfaces/kafka/index.ts';
 import { leadershipMetrics } from '../../leadership/index.ts';
-import { beginAtZero, FAST_SECONDS, type Instruments, tallyFromZero } from '../../lib/metrics.ts';
-import type { WireMetrics } from '../../peers/index.ts';
 import type { Recovered } from '../data-directory.ts';
 
 const RECORDS = [1, 2, 5, 10, 20, 50, 100, 250, 500, 1000, 2500, 5000, 10_000];

@@ -1,9 +1,9 @@
-// Tells the operator about stalled clients and a silent bucket: memory/arbiter.ts and bucket/silence.ts keep them from harming others.
+// Tells the operator about stalled clients and a silent bucket: common/memory/arbiter.ts and storage/bucket/silence.ts keep them from harming others.
 import type { Logger } from 'pino';
-import { beginAtZero, type Instruments } from '../../lib/metrics.ts';
-import { RateLimitedLog } from '../../lib/rate-limited-log.ts';
-import type { Arbiter, Arbiters } from '../../memory/arbiter.ts';
-import { RESOURCES } from '../../memory/queues.ts';
+import { beginAtZero, type Instruments } from '../../common/lib/metrics.ts';
+import { RateLimitedLog } from '../../common/lib/rate-limited-log.ts';
+import type { Arbiter, Arbiters } from '../../common/memory/arbiter.ts';
+import { RESOURCES } from '../../common/memory/queues.ts';
 
 export function watchStalls(instruments: Instruments, arbiters: Arbiters, out: Pick<Logger, 'warn'>): void {
   const { counter, readEach } = instruments;

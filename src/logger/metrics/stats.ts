@@ -1,7 +1,7 @@
 // The data of the status page's charts: a sample every two seconds for the last ten minutes, in a ring. Appends and syncs only increment
 // counters; a timer takes the samples.
 import { createHistogram, type RecordableHistogram } from 'node:perf_hooks';
-import type { MemberStatus, Stats, StatsSample } from '../../contract/index.ts';
+import type { MemberStatus, Stats, StatsSample } from '../../common/contract/index.ts';
 
 const SAMPLE_INTERVAL_MS = 2000;
 const MAX_SAMPLES = 300;

@@ -1,7 +1,7 @@
 // What the loggers remember about the spread of their pods. They report it to each other, and each keeps it on its volume, so it outlasts a
 // restart of all as well as a replaced volume.
-import type { CriticalNode } from '../../contract/index.ts';
-import { type FieldsOf, object, whole } from '../../lib/shapes.ts';
+import type { CriticalNode } from '../../common/contract/index.ts';
+import { type FieldsOf, object, whole } from '../../common/lib/shapes.ts';
 
 export type Component = CriticalNode['component'];
 

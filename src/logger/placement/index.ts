@@ -1,11 +1,11 @@
 // Connects the placement keeper and the inspection to the API server, to Consul and to the logger's warnings.
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { V1Node } from '@kubernetes/client-node';
-import type { CriticalNode, Risk } from '../../contract/index.ts';
-import { messageOf } from '../../errors.ts';
-import { type ApiClient, isRefusal, type Kubernetes, pagesOf } from '../../kubernetes/index.ts';
-import { realClock } from '../../lib/clock.ts';
-import { every } from '../../lib/periodic.ts';
+import type { CriticalNode, Risk } from '../../common/contract/index.ts';
+import { messageOf } from '../../common/errors.ts';
+import { type ApiClient, isRefusal, type Kubernetes, pagesOf } from '../../common/kubernetes/index.ts';
+import { realClock } from '../../common/lib/clock.ts';
+import { every } from '../../common/lib/periodic.ts';
 import type { Agreements } from '../agreements/index.ts';
 import type { Cluster, LoggerContext } from '../cluster.ts';
 import { placementCheck } from '../health/checks.ts';

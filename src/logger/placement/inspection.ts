@@ -1,9 +1,9 @@
 // Finds out, on request, whether any one node may be lost. The warnings cannot answer that: they are seconds old, and keep quiet during a
 // restart. Any logger can inspect, so that causes are also named while none leads.
 import type { V1Pod } from '@kubernetes/client-node';
-import type { Election } from '../../consul/index.ts';
-import type { CriticalNode, Risk } from '../../contract/index.ts';
-import { messageOf } from '../../errors.ts';
+import type { CriticalNode, Risk } from '../../common/contract/index.ts';
+import { messageOf } from '../../common/errors.ts';
+import type { Election } from '../../consensus/consul/index.ts';
 import { crowdingText } from '../health/checks.ts';
 import type { Component } from './history.ts';
 import { consulRisks, loggerRisks, type Membership, quorumRisks } from './risks.ts';

@@ -1,12 +1,12 @@
 // A drain can put two loggers, or two Consul servers, on one node, and Kubernetes never moves them back. The leader finds such nodes for the
 // status, and evicts a pod from them once another node is free. docs/internals/failover.md says why no scheduling rule does this.
 import type { Logger as PinoLogger } from 'pino';
-import { type CriticalNode, PLACED_COMPONENTS } from '../../contract/index.ts';
-import { messageOf } from '../../errors.ts';
-import { isPostponed, type LoggerChange } from '../../kubernetes/index.ts';
-import { type FieldsOf, isObject, listOf, nullable, object, oneOf, text } from '../../lib/shapes.ts';
-import { MEMBERS_MAX } from '../../limits.ts';
-import type { WireTransport } from '../../peers/index.ts';
+import { type CriticalNode, PLACED_COMPONENTS } from '../../common/contract/index.ts';
+import { messageOf } from '../../common/errors.ts';
+import { isPostponed, type LoggerChange } from '../../common/kubernetes/index.ts';
+import { type FieldsOf, isObject, listOf, nullable, object, oneOf, text } from '../../common/lib/shapes.ts';
+import { MEMBERS_MAX } from '../../common/limits.ts';
+import type { WireTransport } from '../../consensus/peers/index.ts';
 import type { PeerNotes } from '../agreements/peer-notes.ts';
 import {
   type Component,

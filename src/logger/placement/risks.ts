@@ -1,7 +1,7 @@
 // Why the loggers or Consul lack a member now, and which page has the steps. Pure functions of what an inspection has found.
 import type { V1Pod, V1PodCondition } from '@kubernetes/client-node';
-import type { ServerView } from '../../consul/index.ts';
-import type { Risk } from '../../contract/index.ts';
+import type { Risk } from '../../common/contract/index.ts';
+import type { ServerView } from '../../consensus/consul/index.ts';
 
 const LOST_VOLUME = 'docs/how-to/recover.md#a-lost-volume';
 const LOST_NODE = 'docs/how-to/recover.md#a-lost-node';

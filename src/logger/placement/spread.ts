@@ -1,6 +1,6 @@
 // Whether the loggers, or Consul's servers, keep their majority when any one node is lost, and which pod should move if not. Pure functions.
 import type { V1Pod, V1PodSpec } from '@kubernetes/client-node';
-import { majorityOf } from '../../replica/index.ts';
+import { majorityOf } from '../../consensus/replica/index.ts';
 import { type ClusterNode, mayRunOn } from './nodes.ts';
 
 export interface PlacedPod {

@@ -1,8 +1,8 @@
 // Copies for repairs, between members. They travel in calls, which are small, so a large batch takes several.
 
-import { LoggerError } from '../../errors.ts';
-import type { Copies, Integrity, Wanted } from '../../log/index.ts';
-import type { PeerCalls } from '../../peers/index.ts';
+import { LoggerError } from '../../common/errors.ts';
+import type { PeerCalls } from '../../consensus/peers/index.ts';
+import type { Copies, Integrity, Wanted } from '../../storage/log/index.ts';
 
 /** As base64, it is a third of the largest header. */
 const PART_BYTES = 512 * 1024;

@@ -1,7 +1,7 @@
 // Connects the scrubber to the other members, the metrics and the logger's output.
 
-import { realClock } from '../../lib/clock.ts';
-import type { Instruments } from '../../lib/metrics.ts';
+import { realClock } from '../../common/lib/clock.ts';
+import type { Instruments } from '../../common/lib/metrics.ts';
 import type { Cluster, LoggerContext } from '../cluster.ts';
 import { copiesFrom, serveCopies } from './copies.ts';
 import { loadProgress } from './progress.ts';

@@ -2,8 +2,8 @@
 // the logger checks its whole log again.
 
 import { readFile, rename, writeFile } from 'node:fs/promises';
-import { finite, listOf, nullable, object, text, whole } from '../../lib/shapes.ts';
-import type { LogOffset } from '../../log/index.ts';
+import { finite, listOf, nullable, object, text, whole } from '../../common/lib/shapes.ts';
+import type { LogOffset } from '../../storage/log/index.ts';
 
 const FILE = 'scrub.json';
 /** Further segments with damage are found again by the next check. */

@@ -1,10 +1,10 @@
 // Finds and repairs damage in the log. One job reads all segments slowly, again and again. The other repairs the segments in which that job
 // or a client's read has met damage, so a repair that must wait for a member holds up no check.
 
-import { backoffMs } from '../../lib/backoff.ts';
-import type { Clock } from '../../lib/clock.ts';
-import type { Job } from '../../lib/runner.ts';
-import type { Copies, DurableLog, LogOffset, SegmentCheck } from '../../log/index.ts';
+import { backoffMs } from '../../common/lib/backoff.ts';
+import type { Clock } from '../../common/lib/clock.ts';
+import type { Job } from '../../common/lib/runner.ts';
+import type { Copies, DurableLog, LogOffset, SegmentCheck } from '../../storage/log/index.ts';
 import type { ProgressStore } from './progress.ts';
 
 const KiB = 1024;

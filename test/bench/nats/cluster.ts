@@ -5,8 +5,8 @@ import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { findNatsServer, natsForNode } from '../../../scripts/tools/nats.ts';
-import { Child } from '../../../src/stack/child.ts';
-import { freePorts } from '../../../src/stack/ports.ts';
+import { Child } from '../../../src/tools/local-cluster/child.ts';
+import { freePorts } from '../../../src/tools/local-cluster/ports.ts';
 import { eventually } from '../../support/eventually.ts';
 
 /** The name of the stream, and its only subject. */

@@ -5,7 +5,7 @@ import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { buildGo } from '../../../scripts/tools/index.ts';
-import { guardChild } from '../../../src/stack/child.ts';
+import { guardChild } from '../../../src/tools/local-cluster/child.ts';
 import { FAILOVER_RECORD_BYTES, type FailoverOptions, type Gaps, gapsOf, strike } from '../gaps.ts';
 import { type Quantiles, quantiles, round } from '../numbers.ts';
 import { measured, type Usage } from '../usage.ts';

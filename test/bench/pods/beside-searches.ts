@@ -2,7 +2,7 @@
 // cluster, so a changing load of the machine slows both alike.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Producer } from '../../../src/client/index.ts';
-import { LoadGenerator } from '../../../src/load/index.ts';
+import { LoadGenerator } from '../../../src/tools/load/index.ts';
 import { eventually } from '../../support/eventually.ts';
 import type { LoggerProcess } from '../../support/logger-process.ts';
 import { FAILOVER_RECORD_BYTES, strike } from '../gaps.ts';

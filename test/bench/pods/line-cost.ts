@@ -1,13 +1,13 @@
 // Measures whether the cost of one line grows faster than the line, for each format and each step that reads log text.
-import { readHeader } from '../../../src/batch/index.ts';
-import { Assembler } from '../../../src/collector/assembler.ts';
-import { SIZES } from '../../../src/search/blocks/layout.ts';
-import { visibleFieldsOf } from '../../../src/search/fields/entry.ts';
-import { USUAL_READING } from '../../../src/search/fields/reading.ts';
-import { BlockWriter } from '../../../src/search/indexer/block-writer.ts';
-import { Records } from '../../../src/search/records/records.ts';
-import { lineOf } from '../../../src/search/trouble/lines.ts';
-import { createMask } from '../../../src/shipping/mask.ts';
+import { readHeader } from '../../../src/common/batch/index.ts';
+import { Assembler } from '../../../src/pod-logs/collector/assembler.ts';
+import { SIZES } from '../../../src/pod-logs/search/blocks/layout.ts';
+import { visibleFieldsOf } from '../../../src/pod-logs/search/fields/entry.ts';
+import { USUAL_READING } from '../../../src/pod-logs/search/fields/reading.ts';
+import { BlockWriter } from '../../../src/pod-logs/search/indexer/block-writer.ts';
+import { Records } from '../../../src/pod-logs/search/records/records.ts';
+import { lineOf } from '../../../src/pod-logs/search/trouble/lines.ts';
+import { createMask } from '../../../src/pod-logs/shipping/mask.ts';
 import { FORMAT_LINES, NOON_MS } from '../../support/format-lines.ts';
 import { collectedBatches } from '../../support/ingest.ts';
 import { round } from '../numbers.ts';

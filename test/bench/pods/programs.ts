@@ -1,7 +1,7 @@
 // What the programs in the pods write: generated messages, or real logs that are replayed with new times and ids.
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { entryOf } from '../../../src/search/fields/parse.ts';
+import { entryOf } from '../../../src/pod-logs/search/fields/parse.ts';
 import type { Random } from '../../support/random.ts';
 
 export interface Message {

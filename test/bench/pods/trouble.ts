@@ -1,6 +1,6 @@
 // What the list of workloads in trouble costs, with a tenth of the lines and with all of them in the last two hours.
 import { setTimeout as sleep } from 'node:timers/promises';
-import { limitNoticeOf } from '../../../src/shipping/rejections.ts';
+import { limitNoticeOf } from '../../../src/pod-logs/shipping/rejections.ts';
 import { linesOf, PodStory, storyRequestOf } from '../../support/pod-story.ts';
 import { median } from '../numbers.ts';
 import type { Report } from '../reports.ts';
@@ -14,7 +14,7 @@ const SECONDS = 7200;
 const BROKEN = 12;
 const RUNS = 5;
 const PAGES = 5;
-/** As in src/page: the list is renewed every 30 s, and the chart and the sidebar every 5 s unless they are slow. */
+/** As in src/interfaces/web: the list is renewed every 30 s, and the chart and the sidebar every 5 s unless they are slow. */
 const RENEWAL_MS = { list: 30_000, summaries: 5000 };
 const SUMMARIES = [
   'counts?buckets=90',

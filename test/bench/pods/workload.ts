@@ -1,5 +1,5 @@
 // The pods of a cluster that writes 10 GB a day, and what each node's collector finds when it polls: about 70 lines of 20 namespaces.
-import { sourceOf } from '../../../src/shipping/pod-source.ts';
+import { sourceOf } from '../../../src/pod-logs/shipping/pod-source.ts';
 import { Random, SEED } from '../../support/random.ts';
 import { RARE_WORD } from '../search/lines.ts';
 import { FORMATS, FORMATS_OF_A_WEEK, type Format, formatted, type Request, requestOf } from './formats.ts';

@@ -1,7 +1,7 @@
 // Waits for a logger's index, and measures the latency of its appends with and without concurrent searches.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Producer } from '../../../src/client/index.ts';
-import { LoadGenerator } from '../../../src/load/index.ts';
+import { LoadGenerator } from '../../../src/tools/load/index.ts';
 import { quantiles } from '../numbers.ts';
 import { WARMUP_SECONDS } from '../usage.ts';
 import { type Ask, foundBy, textAt } from './work.ts';

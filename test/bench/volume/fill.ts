@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { request } from 'undici';
 import { findVictoriaLogs } from '../../../scripts/tools/victoria-logs.ts';
-import { RESERVE_BYTES } from '../../../src/limits.ts';
+import { RESERVE_BYTES } from '../../../src/common/limits.ts';
 import { createPodsTopic, metricsAt, onVolumesOf } from '../../support/full-volume.ts';
 import type { LoggerProcess } from '../../support/logger-process.ts';
 import {

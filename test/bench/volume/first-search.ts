@@ -3,7 +3,7 @@
 import { mkdtempDisposableSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { sizeOf } from '../../../src/cleaner/merging.ts';
+import { sizeOf } from '../../../src/storage/cleaner/merging.ts';
 import { eventually } from '../../support/eventually.ts';
 import { aggregate, metricsAt, newestRows, onVolumesOf } from '../../support/full-volume.ts';
 import type { LoggerProcess } from '../../support/logger-process.ts';

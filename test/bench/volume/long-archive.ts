@@ -1,10 +1,10 @@
 // What the blocks of a full bucket add to a count of the last hour. It needs only their names, so the engine runs here on a listing.
 import { mkdtempDisposableSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { ARCHIVED_BLOCKS_MAX } from '../../../src/limits.ts';
-import { keyOf } from '../../../src/search/blocks/archive.ts';
-import type { Block } from '../../../src/search/blocks/block.ts';
-import { nameOf } from '../../../src/search/blocks/indexes.ts';
+import { ARCHIVED_BLOCKS_MAX } from '../../../src/common/limits.ts';
+import { keyOf } from '../../../src/pod-logs/search/blocks/archive.ts';
+import type { Block } from '../../../src/pod-logs/search/blocks/block.ts';
+import { nameOf } from '../../../src/pod-logs/search/blocks/indexes.ts';
 import { timed } from '../search/work.ts';
 
 const HOUR_MS = 3_600_000;

@@ -10,10 +10,10 @@ import {
   readHeader,
   stampBatch,
   writeHeader,
-} from '../../../src/batch/index.ts';
-import { sizeOf } from '../../../src/cleaner/merging.ts';
-import { encodePack, NodeDisk, openLog } from '../../../src/log/index.ts';
-import { INDEX_VERSION } from '../../../src/search/blocks/block.ts';
+} from '../../../src/common/batch/index.ts';
+import { INDEX_VERSION } from '../../../src/pod-logs/search/blocks/block.ts';
+import { sizeOf } from '../../../src/storage/cleaner/merging.ts';
+import { encodePack, NodeDisk, openLog } from '../../../src/storage/log/index.ts';
 import { eventually } from '../../support/eventually.ts';
 import { createPodsTopic, metricsAt, onVolumesOf } from '../../support/full-volume.ts';
 import type { Rig } from '../rig.ts';

@@ -6,14 +6,14 @@ import {
   type LineLabels,
   stampBatch,
   stampTime,
-} from '../../../src/batch/index.ts';
-import { DEFAULT_SIZES } from '../../../src/cleaner/index.ts';
-import { Merging } from '../../../src/cleaner/merging.ts';
-import { loopShare } from '../../../src/lib/loop-share.ts';
-import { type Block, readBlock } from '../../../src/search/blocks/block.ts';
-import { ROWS_MAX, SIZES } from '../../../src/search/blocks/layout.ts';
-import { buildBlock } from '../../../src/search/indexer/build.ts';
-import { PartitionReader } from '../../../src/search/records/reader.ts';
+} from '../../../src/common/batch/index.ts';
+import { loopShare } from '../../../src/common/lib/loop-share.ts';
+import { type Block, readBlock } from '../../../src/pod-logs/search/blocks/block.ts';
+import { ROWS_MAX, SIZES } from '../../../src/pod-logs/search/blocks/layout.ts';
+import { buildBlock } from '../../../src/pod-logs/search/indexer/build.ts';
+import { PartitionReader } from '../../../src/pod-logs/search/records/reader.ts';
+import { DEFAULT_SIZES } from '../../../src/storage/cleaner/index.ts';
+import { Merging } from '../../../src/storage/cleaner/merging.ts';
 import { FORMATS } from '../pods/formats.ts';
 import { type Pod, type Poll, Workload } from '../pods/workload.ts';
 

@@ -2,7 +2,7 @@
 import { mkdtempDisposableSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { Engine } from '../../../src/search/thread/engine.ts';
+import { Engine } from '../../../src/pod-logs/search/thread/engine.ts';
 import { lastRelease } from '../../support/releases.ts';
 import { textName } from '../pods/workload.ts';
 import type { Report } from '../reports.ts';

@@ -1,7 +1,7 @@
 // The worst cases of appends, on both ports.
 import { gzipSync, zstdCompressSync } from 'node:zlib';
-import { BATCH_TYPE, JSON_TYPE, NDJSON } from '../../../src/contract/index.ts';
-import { RECORDS_PER_APPEND_MAX } from '../../../src/limits.ts';
+import { BATCH_TYPE, JSON_TYPE, NDJSON } from '../../../src/common/contract/index.ts';
+import { RECORDS_PER_APPEND_MAX } from '../../../src/common/limits.ts';
 import { batchOf } from '../../support/kafka-batches.ts';
 import {
   BODY_BYTES,

@@ -1,6 +1,6 @@
 // The costliest batches and bodies within the default limits, or `scale` times as large.
-import { BatchWriter, HEADER_SIZE_BYTES, HeaderWriter } from '../../../src/batch/index.ts';
-import { HEADERS_PER_RECORD_MAX, RECORDS_PER_APPEND_MAX } from '../../../src/limits.ts';
+import { BatchWriter, HEADER_SIZE_BYTES, HeaderWriter } from '../../../src/common/batch/index.ts';
+import { HEADERS_PER_RECORD_MAX, RECORDS_PER_APPEND_MAX } from '../../../src/common/limits.ts';
 import { compressed } from '../../support/kafka-batches.ts';
 
 /** A little below the defaults of DLOG_BODY_LIMIT_BYTES and DLOG_RECORD_LIMIT_BYTES. */

@@ -1,11 +1,12 @@
 // The worst cases of the routes and APIs of consumer groups: first the largest groups, then 10,000 groups, then as many as fit. The last
 // case empties the table again.
-import { GROUP_MEMBERS_MAX } from '../../../src/groups/room.ts';
-import { GROUP_PATTERNS_MAX } from '../../../src/groups/subscriptions.ts';
-import { decodeResponse } from '../../../src/kafka/wire/codec.ts';
-import type { Api, Decoded, Encodable, Fields } from '../../../src/kafka/wire/fields.ts';
-import { APIS, type ApiName } from '../../../src/kafka/wire/schema.ts';
-import { SEGMENT_SIZE_BYTES } from '../../../src/limits.ts';
+
+import { SEGMENT_SIZE_BYTES } from '../../../src/common/limits.ts';
+import { decodeResponse } from '../../../src/interfaces/kafka/wire/codec.ts';
+import type { Api, Decoded, Encodable, Fields } from '../../../src/interfaces/kafka/wire/fields.ts';
+import { APIS, type ApiName } from '../../../src/interfaces/kafka/wire/schema.ts';
+import { GROUP_MEMBERS_MAX } from '../../../src/storage/groups/room.ts';
+import { GROUP_PATTERNS_MAX } from '../../../src/storage/groups/subscriptions.ts';
 import { frameOf, many, manyTopics, type Send, type Target, type WorstCase } from './target.ts';
 
 const GROUPS = 10_000;

@@ -1,8 +1,8 @@
 // The worst cases of lines and OTLP.
 import { randomBytes } from 'node:crypto';
 import { gzipSync } from 'node:zlib';
-import { FIELDS_MAX } from '../../../src/api/ingest/otlp/encoding.ts';
-import { JSON_TYPE } from '../../../src/contract/index.ts';
+import { JSON_TYPE } from '../../../src/common/contract/index.ts';
+import { FIELDS_MAX } from '../../../src/interfaces/http/ingest/otlp/encoding.ts';
 import { field, jsonRequest, protobufRequest } from '../../support/ingest.ts';
 import { BODY_BYTES, filled, RECORD_BYTES } from './batches.ts';
 import type { WorstCase } from './target.ts';

@@ -1,12 +1,12 @@
 // The worst cases at the limits of Kafka's port: the largest records for every reader, and the largest requests.
-import { EVENTS } from '../../../src/contract/index.ts';
-import { GROUP_ASSIGNMENTS_MAX_BYTES } from '../../../src/groups/room.ts';
+import { EVENTS } from '../../../src/common/contract/index.ts';
 import {
   EXPANDED_MAX_BYTES,
   KAFKA_ELEMENTS_MAX,
   KAFKA_RECORDS_PER_BATCH_MAX,
   MESSAGE_MAX_BYTES,
-} from '../../../src/limits.ts';
+} from '../../../src/common/limits.ts';
+import { GROUP_ASSIGNMENTS_MAX_BYTES } from '../../../src/storage/groups/room.ts';
 import { compressed } from '../../support/kafka-batches.ts';
 import { produce } from './appends.ts';
 import { batchOf, withGzip, withZstd } from './batches.ts';

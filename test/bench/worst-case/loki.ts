@@ -1,6 +1,6 @@
 // The worst cases of Loki's API. Ten times the size is ten times as many entries, streams or points.
 import { gzipSync } from 'node:zlib';
-import { JSON_TYPE } from '../../../src/contract/index.ts';
+import { JSON_TYPE } from '../../../src/common/contract/index.ts';
 import { BODY_BYTES } from './batches.ts';
 import { stored } from './search.ts';
 import { many, type WorstCase } from './target.ts';

@@ -1,7 +1,7 @@
 // The worst cases of all that is neither an append, a read nor about groups. They meet hundreds of topics and all the producers that a
 // log remembers.
-import { LINE_ERASURE_LIMITS } from '../../../src/contract/index.ts';
-import { PRODUCERS_MAX } from '../../../src/log/tables/producers.ts';
+import { LINE_ERASURE_LIMITS } from '../../../src/common/contract/index.ts';
+import { PRODUCERS_MAX } from '../../../src/storage/log/tables/producers.ts';
 import { batchOf } from '../../support/kafka-batches.ts';
 import { produce } from './appends.ts';
 import { many, manyTopics, type Send, type Target, type WorstCase } from './target.ts';

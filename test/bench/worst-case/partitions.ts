@@ -1,9 +1,9 @@
 // The worst cases of a log with nearly as many topics as it may have. They belong to the pattern `pods.*` and each has a line, so the
 // background tasks work on all of them too. These cases have their own cluster.
 import { setTimeout as sleep } from 'node:timers/promises';
-import { TOPICS_MAX } from '../../../src/api/request/rule.ts';
-import { GROUP_MAX_BYTES } from '../../../src/groups/room.ts';
-import { PARTITIONS_MAX, SEGMENT_SIZE_BYTES } from '../../../src/limits.ts';
+import { PARTITIONS_MAX, SEGMENT_SIZE_BYTES } from '../../../src/common/limits.ts';
+import { TOPICS_MAX } from '../../../src/interfaces/http/request/rule.ts';
+import { GROUP_MAX_BYTES } from '../../../src/storage/groups/room.ts';
 import { collectedRequest } from '../../support/ingest.ts';
 import { batchOf } from '../../support/kafka-batches.ts';
 import { BY_NAMESPACE } from '../pods/store.ts';

@@ -1,5 +1,5 @@
 // The worst cases of reads, on both ports. Ten times the size is ten times as many batches.
-import { EVENTS } from '../../../src/contract/index.ts';
+import { EVENTS } from '../../../src/common/contract/index.ts';
 import { produce } from './appends.ts';
 import { controlCharacters, emptyHeaders, largeRecords, tinyRecords, withZstd } from './batches.ts';
 import { many, manyTopics, type Send, type Target, type WorstCase } from './target.ts';

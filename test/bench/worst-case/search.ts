@@ -1,6 +1,6 @@
 // The worst cases of searches. Ten times the size is ten times as many rows, buckets, values or terms.
 import { randomBytes } from 'node:crypto';
-import { EVENTS } from '../../../src/contract/index.ts';
+import { EVENTS } from '../../../src/common/contract/index.ts';
 import { linesOf, PodStory, storyRequestOf } from '../../support/pod-story.ts';
 import { unasked } from '../search/work.ts';
 import { RECORD_BYTES } from './batches.ts';

@@ -2,11 +2,11 @@
 import { type OutgoingHttpHeaders, request } from 'node:http';
 import { connect, type Socket } from 'node:net';
 import { text } from 'node:stream/consumers';
-import { errorCodeIn, errorNameOf } from '../../../src/kafka/errors.ts';
-import { decodeResponse, encodeRequest } from '../../../src/kafka/wire/codec.ts';
-import type { Api, Encodable, Fields } from '../../../src/kafka/wire/fields.ts';
-import { FrameReader } from '../../../src/kafka/wire/frames.ts';
-import { APIS, type ApiName } from '../../../src/kafka/wire/schema.ts';
+import { errorCodeIn, errorNameOf } from '../../../src/interfaces/kafka/errors.ts';
+import { decodeResponse, encodeRequest } from '../../../src/interfaces/kafka/wire/codec.ts';
+import type { Api, Encodable, Fields } from '../../../src/interfaces/kafka/wire/fields.ts';
+import { FrameReader } from '../../../src/interfaces/kafka/wire/frames.ts';
+import { APIS, type ApiName } from '../../../src/interfaces/kafka/wire/schema.ts';
 import type { LoggerProcess } from '../../support/logger-process.ts';
 import { fetchWithToken } from '../../support/redirects.ts';
 

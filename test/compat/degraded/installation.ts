@@ -5,7 +5,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { LogClient } from '../../../src/client/index.ts';
-import { podLogRequests } from '../../../src/stack/pod-logs.ts';
+import { podLogRequests } from '../../../src/tools/local-cluster/pod-logs.ts';
 import { eventually } from '../../support/eventually.ts';
 import { metricsAt } from '../../support/full-volume.ts';
 import type { LoggerProcess } from '../../support/logger-process.ts';

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { globSync, mkdtempDisposableSync, readFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { stateOf } from '../../../src/search/index.ts';
+import { stateOf } from '../../../src/pod-logs/search/index.ts';
 import { lastRelease } from '../../support/releases.ts';
 import { loggerOf } from '../../support/search-engine.ts';
 import { ModelTopic, START_MS } from '../../support/search-model.ts';

@@ -1,6 +1,6 @@
 // Day two of an installation: declared topics, an upgrade with a logger down, a restore, and its removal. The commands are those of the manual.
 import assert from 'node:assert/strict';
-import { freePorts } from '../../../src/stack/ports.ts';
+import { freePorts } from '../../../src/tools/local-cluster/ports.ts';
 import { eventually } from '../../support/cluster.ts';
 import { blocksOf, runBlock } from '../../support/kube-page.ts';
 import {

@@ -3,7 +3,7 @@
 // image under test with a library that shifts the time of day (clock/Dockerfile).
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { historyNow } from '../../../src/verify/index.ts';
+import { historyNow } from '../../../src/tools/verify/index.ts';
 import { IMAGE, NAME } from '../../support/kube-stack.ts';
 import { type Arena, LOGGER_COUNT } from '../arena.ts';
 import { type Fault, type Strike, strike } from '../fault.ts';

@@ -1,6 +1,6 @@
 // Killed and replaced collectors. The check of the pods' lines after each fault finds any that is lost, repeated or reordered.
 import assert from 'node:assert/strict';
-import { historyNow } from '../../../src/verify/index.ts';
+import { historyNow } from '../../../src/tools/verify/index.ts';
 import { eventually } from '../../support/cluster.ts';
 import { RECOVERY_MS } from '../../support/kube-stack.ts';
 import type { Arena, Placed } from '../arena.ts';

@@ -7,7 +7,7 @@ import { mkdtemp, rm, statfs } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { historyNow } from '../../../src/verify/index.ts';
+import { historyNow } from '../../../src/tools/verify/index.ts';
 import { run } from '../../support/cluster.ts';
 import type { Arena } from '../arena.ts';
 import { type Fault, type Forgotten, type Strike, strike } from '../fault.ts';

@@ -1,6 +1,6 @@
 // Node maintenance: drains, and the pods' way back to a node each.
 import assert from 'node:assert/strict';
-import { historyNow } from '../../../src/verify/index.ts';
+import { historyNow } from '../../../src/tools/verify/index.ts';
 import { eventually, run } from '../../support/cluster.ts';
 import { RECOVERY_MS } from '../../support/kube-stack.ts';
 import type { Arena } from '../arena.ts';

@@ -1,6 +1,6 @@
 // Cuts single network links of the leader's pod by silently dropping packets in both directions. The packet
 // filters are in the pod's own network namespace, so this also works between pods on the same node.
-import { historyNow } from '../../../src/verify/index.ts';
+import { historyNow } from '../../../src/tools/verify/index.ts';
 import { run } from '../../support/cluster.ts';
 import type { Arena } from '../arena.ts';
 import { type Fault, type Strike, strike } from '../fault.ts';

@@ -1,7 +1,7 @@
 // Node faults: power failure, disconnected network, flapping link.
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { historyNow } from '../../../src/verify/index.ts';
+import { historyNow } from '../../../src/tools/verify/index.ts';
 import { eventually } from '../../support/cluster.ts';
 import type { Arena } from '../arena.ts';
 import { type Fault, type Strike, strike } from '../fault.ts';

@@ -1,7 +1,7 @@
 // Pairs of faults: the second is made during the first, they overlap, and they are healed in reverse order.
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { historyNow } from '../../../src/verify/index.ts';
+import { historyNow } from '../../../src/tools/verify/index.ts';
 import type { Arena } from '../arena.ts';
 import { type Fault, type Strike, strike } from '../fault.ts';
 import { cutLinks } from './links.ts';

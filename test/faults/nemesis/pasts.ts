@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { historyNow } from '../../../src/verify/index.ts';
+import { historyNow } from '../../../src/tools/verify/index.ts';
 import { eventually, run } from '../../support/cluster.ts';
 import { CONSUL, RECOVERY_MS } from '../../support/kube-stack.ts';
 import { type Arena, LOGGER_COUNT } from '../arena.ts';

@@ -1,7 +1,7 @@
 // Deleted, killed and frozen pods.
 import { setTimeout as sleep } from 'node:timers/promises';
-import { messageOf } from '../../../src/errors.ts';
-import { historyNow } from '../../../src/verify/index.ts';
+import { messageOf } from '../../../src/common/errors.ts';
+import { historyNow } from '../../../src/tools/verify/index.ts';
 import type { Arena } from '../arena.ts';
 import { type Fault, type Strike, strike } from '../fault.ts';
 

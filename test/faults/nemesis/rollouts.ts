@@ -1,5 +1,5 @@
 // Operations by administrators: rolling restarts and upgrades, and scaling.
-import { historyNow } from '../../../src/verify/index.ts';
+import { historyNow } from '../../../src/tools/verify/index.ts';
 import { IMAGE } from '../../support/kube-stack.ts';
 import { type Arena, LOGGER_COUNT } from '../arena.ts';
 import { type Fault, type Strike, strike } from '../fault.ts';

@@ -1,6 +1,6 @@
 // Outages of the services that loggers depend on: Consul and the API server.
 import { setTimeout as sleep } from 'node:timers/promises';
-import { historyNow } from '../../../src/verify/index.ts';
+import { historyNow } from '../../../src/tools/verify/index.ts';
 import { run } from '../../support/cluster.ts';
 import { NAME } from '../../support/kube-stack.ts';
 import type { Arena } from '../arena.ts';

@@ -2,7 +2,7 @@
 // not limit them, so there they are added.
 import assert from 'node:assert/strict';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
-import { type Queues, rowsOf } from '../../../src/memory/socket-table.ts';
+import { type Queues, rowsOf } from '../../../src/common/memory/socket-table.ts';
 
 const SAMPLE_MS = 20;
 /** Reading a table of sockets takes milliseconds. */

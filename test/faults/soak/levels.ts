@@ -1,6 +1,6 @@
 // The steady soak's samples, and the check that they level off.
 import assert from 'node:assert/strict';
-import { RESERVE_BYTES } from '../../../src/limits.ts';
+import { RESERVE_BYTES } from '../../../src/common/limits.ts';
 import { median } from '../../bench/numbers.ts';
 import { BYTES_PER_MIB, FILES, MEMORY, valueIn } from '../gauges.ts';
 

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { get, leftMs, pause, type Scene } from './scene.ts';
 
-/** As in src/page. */
+/** As in src/interfaces/web. */
 const RENEWAL_MS = { trouble: 30_000, summaries: 5000 };
 const SUMMARIES = [
   'counts?buckets=90',

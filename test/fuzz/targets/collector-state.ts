@@ -1,8 +1,8 @@
 // The files of the OpenTelemetry Collector, which the built-in collector imports.
 import assert from 'node:assert/strict';
 import * as fc from 'fast-check';
-import { Bolt } from '../../../src/collector/switch/bolt.ts';
-import { knownFilesIn, requestsIn } from '../../../src/collector/switch/state.ts';
+import { Bolt } from '../../../src/pod-logs/collector/switch/bolt.ts';
+import { knownFilesIn, requestsIn } from '../../../src/pod-logs/collector/switch/state.ts';
 import { recordedNode } from '../../support/switching.ts';
 import { pure, target } from '../target.ts';
 

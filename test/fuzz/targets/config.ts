@@ -10,8 +10,8 @@ import {
   type ProducerConfig,
   producerSettings,
   readConfig,
-} from '../../../src/config.ts';
-import { parseHostPort } from '../../../src/lib/addresses.ts';
+} from '../../../src/common/config.ts';
+import { parseHostPort } from '../../../src/common/lib/addresses.ts';
 import { byteDamage, damageBytes } from '../mutate.ts';
 import { pure, target } from '../target.ts';
 

@@ -1,11 +1,11 @@
 // Large Fetch requests have their own parser. It must refuse a damaged one, or read what the general decoder reads.
 import assert from 'node:assert/strict';
 import * as fc from 'fast-check';
-import { MalformedMessage } from '../../../src/kafka/wire/bytes.ts';
-import { decodeHeader, decodeRequest } from '../../../src/kafka/wire/codec.ts';
-import { FetchParts } from '../../../src/kafka/wire/fetch-parts.ts';
-import { APIS, type RequestOf } from '../../../src/kafka/wire/schema.ts';
-import { atOnce } from '../../../src/lib/turns.ts';
+import { atOnce } from '../../../src/common/lib/turns.ts';
+import { MalformedMessage } from '../../../src/interfaces/kafka/wire/bytes.ts';
+import { decodeHeader, decodeRequest } from '../../../src/interfaces/kafka/wire/codec.ts';
+import { FetchParts } from '../../../src/interfaces/kafka/wire/fetch-parts.ts';
+import { APIS, type RequestOf } from '../../../src/interfaces/kafka/wire/schema.ts';
 import { encodeSample, samples } from '../../support/kafka-messages.ts';
 import { byteDamage, damageBytes } from '../mutate.ts';
 import { pure, target } from '../target.ts';

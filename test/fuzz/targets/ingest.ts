@@ -1,13 +1,17 @@
 // The parsers of the routes for shippers. Lines are never refused for their content. OTLP is refused as malformed, or becomes JSON.
 import assert from 'node:assert/strict';
 import * as fc from 'fast-check';
-import { JSON_ENCODING, PROTOBUF_ENCODING, readNodes } from '../../../src/api/ingest/otlp/index.ts';
-import { HEADER_SIZE_BYTES } from '../../../src/batch/index.ts';
-import { LineReader } from '../../../src/batch/lines.ts';
-import { LoggerError } from '../../../src/errors.ts';
-import { binaryKindOf } from '../../../src/lib/text-input.ts';
-import { atOnce } from '../../../src/lib/turns.ts';
-import { timeTextOf } from '../../../src/search/fields/origin.ts';
+import { HEADER_SIZE_BYTES } from '../../../src/common/batch/index.ts';
+import { LineReader } from '../../../src/common/batch/lines.ts';
+import { LoggerError } from '../../../src/common/errors.ts';
+import { binaryKindOf } from '../../../src/common/lib/text-input.ts';
+import { atOnce } from '../../../src/common/lib/turns.ts';
+import {
+  JSON_ENCODING,
+  PROTOBUF_ENCODING,
+  readNodes,
+} from '../../../src/interfaces/http/ingest/otlp/index.ts';
+import { timeTextOf } from '../../../src/pod-logs/search/fields/origin.ts';
 import { field, jsonRequest, linesIn, logsIn, otlpBatches, protobufRequest } from '../../support/ingest.ts';
 import { byteDamage, damageBytes, damageJson, jsonDamage } from '../mutate.ts';
 import { pure, target } from '../target.ts';

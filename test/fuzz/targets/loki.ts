@@ -1,16 +1,16 @@
 // Loki's API. A push is refused as malformed, or becomes records. A query is refused with a position, or runs on any line.
 import assert from 'node:assert/strict';
 import * as fc from 'fast-check';
-import { PushWriter } from '../../../src/api/loki/push.ts';
-import { readJsonPush } from '../../../src/api/loki/push-json.ts';
-import { readProtobufPush } from '../../../src/api/loki/push-protobuf.ts';
-import { LoggerError } from '../../../src/errors.ts';
-import { atOnce } from '../../../src/lib/turns.ts';
-import { entryOf } from '../../../src/search/fields/parse.ts';
-import { parseLogql } from '../../../src/search/index.ts';
-import { planOf } from '../../../src/search/logql/plan.ts';
-import { nanosOf } from '../../../src/search/logql/row.ts';
-import type { LogQuery, Metric } from '../../../src/search/protocol/logql.ts';
+import { LoggerError } from '../../../src/common/errors.ts';
+import { atOnce } from '../../../src/common/lib/turns.ts';
+import { PushWriter } from '../../../src/interfaces/http/loki/push.ts';
+import { readJsonPush } from '../../../src/interfaces/http/loki/push-json.ts';
+import { readProtobufPush } from '../../../src/interfaces/http/loki/push-protobuf.ts';
+import { entryOf } from '../../../src/pod-logs/search/fields/parse.ts';
+import { parseLogql } from '../../../src/pod-logs/search/index.ts';
+import { planOf } from '../../../src/pod-logs/search/logql/plan.ts';
+import { nanosOf } from '../../../src/pod-logs/search/logql/row.ts';
+import type { LogQuery, Metric } from '../../../src/pod-logs/search/protocol/logql.ts';
 import { field } from '../../support/ingest.ts';
 import { logQuery, metricQuery, record } from '../../support/logql-model.ts';
 import { template } from '../../support/logql-templates.ts';

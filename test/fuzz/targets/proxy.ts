@@ -1,8 +1,8 @@
 // The header fields in which a proxy names its user. People can often choose their content.
 import assert from 'node:assert/strict';
 import * as fc from 'fast-check';
-import { LoggerError } from '../../../src/errors.ts';
-import { identify, Tokens } from '../../../src/security/index.ts';
+import { LoggerError } from '../../../src/common/errors.ts';
+import { identify, Tokens } from '../../../src/common/security/index.ts';
 import { RbacDouble } from '../../support/rbac.ts';
 import { pure, target } from '../target.ts';
 

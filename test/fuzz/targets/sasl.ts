@@ -1,7 +1,7 @@
 // The messages with which Kafka's clients log in. Damaged ones give no token, or one that they contain.
 import assert from 'node:assert/strict';
 import * as fc from 'fast-check';
-import { expiryMsOf, MECHANISMS, tokenIn } from '../../../src/kafka/credentials.ts';
+import { expiryMsOf, MECHANISMS, tokenIn } from '../../../src/interfaces/kafka/credentials.ts';
 import { bearerMessage, jwtOf } from '../../support/jwt.ts';
 import { byteDamage, damageBytes } from '../mutate.ts';
 import { pure, target } from '../target.ts';

@@ -1,8 +1,8 @@
 // Queries and lines. A query is refused with a position, or runs on any line; and the sieves never rule out a record that it matches.
 import assert from 'node:assert/strict';
 import * as fc from 'fast-check';
-import { LoggerError } from '../../../src/errors.ts';
-import { queryWithGroupsOf, secondQueryOf } from '../../../src/search/filter/named-groups.ts';
+import { LoggerError } from '../../../src/common/errors.ts';
+import { queryWithGroupsOf, secondQueryOf } from '../../../src/pod-logs/search/filter/named-groups.ts';
 import { FAILING_LINES } from '../../support/failing-lines.ts';
 import { FORMAT_LINES } from '../../support/format-lines.ts';
 import { compareReaders, jsonText } from '../../support/json-fields.ts';

@@ -1,8 +1,13 @@
 // Settings of topics. One is refused by name, or gets a spelling that is accepted unchanged and means a number in its range.
 import assert from 'node:assert/strict';
 import * as fc from 'fast-check';
-import { LoggerError } from '../../../src/errors.ts';
-import { checkSettings, SETTINGS, settingsOf, withChanges } from '../../../src/log/format/topic-settings.ts';
+import { LoggerError } from '../../../src/common/errors.ts';
+import {
+  checkSettings,
+  SETTINGS,
+  settingsOf,
+  withChanges,
+} from '../../../src/storage/log/format/topic-settings.ts';
 import { pure, target } from '../target.ts';
 
 const BOUNDS = { majority: 2 };

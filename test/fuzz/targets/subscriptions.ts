@@ -6,7 +6,7 @@ import {
   decodeSubscription,
   encodeAssignment,
   subscribedTopics,
-} from '../../../src/groups/consumer-protocol.ts';
+} from '../../../src/storage/groups/consumer-protocol.ts';
 import { byteDamage, damageBytes } from '../mutate.ts';
 import { pure, target } from '../target.ts';
 

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { constants, zstdCompressSync, zstdDecompressSync } from 'node:zlib';
 import * as fc from 'fast-check';
-import { atOnce } from '../../../src/lib/turns.ts';
-import { firstFrame } from '../../../src/lib/zstd-frame.ts';
+import { atOnce } from '../../../src/common/lib/turns.ts';
+import { firstFrame } from '../../../src/common/lib/zstd-frame.ts';
 import { Random } from '../../support/random.ts';
 import { byteDamage, damageBytes } from '../mutate.ts';
 import { pure, target } from '../target.ts';

@@ -1,12 +1,12 @@
 // The alerts of searches on lines that are stored late, and the text that they quote, against a logger's API.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Matches } from '../../../src/alerts/matches.ts';
-import { createSenderMetrics } from '../../../src/alerts/metrics.ts';
-import { SearchAlerts } from '../../../src/alerts/search-alerts.ts';
-import { Searches } from '../../../src/alerts/searches.ts';
-import { Selection } from '../../../src/alerts/selection.ts';
 import { ClientError, LogClient } from '../../../src/client/index.ts';
+import { Matches } from '../../../src/pod-logs/alerts/matches.ts';
+import { createSenderMetrics } from '../../../src/pod-logs/alerts/metrics.ts';
+import { SearchAlerts } from '../../../src/pod-logs/alerts/search-alerts.ts';
+import { Searches } from '../../../src/pod-logs/alerts/searches.ts';
+import { Selection } from '../../../src/pod-logs/alerts/selection.ts';
 import { startStore } from '../../support/alert-sender.ts';
 import { PodStory } from '../../support/pod-story.ts';
 

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { Client } from '@modelcontextprotocol/client';
 import { StdioClientTransport } from '@modelcontextprotocol/client/stdio';
-import { KubeConfig } from '../../../src/kubernetes/client-node.ts';
+import { KubeConfig } from '../../../src/common/kubernetes/client-node.ts';
 import { send } from '../../support/api.ts';
 import { runCli } from '../../support/cli.ts';
 import { runInProcess } from '../../support/cli-in-process.ts';

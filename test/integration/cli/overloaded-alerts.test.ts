@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { ROUNDS } from '../../../src/alerts/ledger.ts';
-import { LoggerError } from '../../../src/errors.ts';
+import { LoggerError } from '../../../src/common/errors.ts';
+import { ROUNDS } from '../../../src/pod-logs/alerts/ledger.ts';
 import { startReceiver, startSender, startStore } from '../../support/alert-sender.ts';
 import { send } from '../../support/api.ts';
 import { PodStory } from '../../support/pod-story.ts';

@@ -1,12 +1,12 @@
 // Alerts on a search, against a logger's API. test/monitoring/trouble-alerts.test.ts sends them to a real Alertmanager.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Journal } from '../../../src/alerts/journal.ts';
-import { Matches } from '../../../src/alerts/matches.ts';
-import { Selection } from '../../../src/alerts/selection.ts';
 import { LogClient } from '../../../src/client/index.ts';
-import { viewIn } from '../../../src/page/view.ts';
-import { Audit } from '../../../src/security/index.ts';
+import { Audit } from '../../../src/common/security/index.ts';
+import { viewIn } from '../../../src/interfaces/web/view.ts';
+import { Journal } from '../../../src/pod-logs/alerts/journal.ts';
+import { Matches } from '../../../src/pod-logs/alerts/matches.ts';
+import { Selection } from '../../../src/pod-logs/alerts/selection.ts';
 import { startReceiver, startSender, startStore } from '../../support/alert-sender.ts';
 import { rowsOf, send } from '../../support/api.ts';
 import { PodStory } from '../../support/pod-story.ts';

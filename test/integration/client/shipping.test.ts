@@ -6,7 +6,7 @@ import { text } from 'node:stream/consumers';
 import { after, before, describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { LogClient } from '../../../src/client/index.ts';
-import { freePorts } from '../../../src/stack/ports.ts';
+import { freePorts } from '../../../src/tools/local-cluster/ports.ts';
 import { runCli } from '../../support/cli.ts';
 import { sharedConsul } from '../../support/consul.ts';
 import { eventually } from '../../support/eventually.ts';

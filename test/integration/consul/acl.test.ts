@@ -2,7 +2,7 @@
 // must be sufficient for a logger, and each of its rules necessary.
 import assert from 'node:assert/strict';
 import { before, describe, it, type TestContext } from 'node:test';
-import type { ConsulError } from '../../../src/consul/index.ts';
+import type { ConsulError } from '../../../src/consensus/consul/index.ts';
 import { Authority } from '../../support/authority.ts';
 import { eventually } from '../../support/eventually.ts';
 import { documentedRules, type SecureConsul, secureConsul } from '../../support/secure-consul.ts';

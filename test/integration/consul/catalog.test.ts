@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { describe, it, type TestContext } from 'node:test';
-import { IdentityTaken } from '../../../src/consul/index.ts';
+import { IdentityTaken } from '../../../src/consensus/consul/index.ts';
 import { sharedConsul } from '../../support/consul.ts';
 import { eventually } from '../../support/eventually.ts';
 import { claimOf, consul, done, electionOf } from './support.ts';

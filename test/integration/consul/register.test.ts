@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { ConsulError, RegisterMalformed, type Session } from '../../../src/consul/index.ts';
+import { ConsulError, RegisterMalformed, type Session } from '../../../src/consensus/consul/index.ts';
 import { sharedConsul } from '../../support/consul.ts';
 import { eventually } from '../../support/eventually.ts';
 import { claimOf, consul, done, electionOf, refusal } from './support.ts';

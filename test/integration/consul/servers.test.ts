@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { beforeEach, describe, it } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
-import type { ConsulError } from '../../../src/consul/index.ts';
+import type { ConsulError } from '../../../src/consensus/consul/index.ts';
 import { type ConsulCluster, type ConsulServer, sharedConsul } from '../../support/consul.ts';
 import { eventually } from '../../support/eventually.ts';
 import { claimOf, done, electionOf, renewed } from './support.ts';

@@ -10,7 +10,7 @@ import {
   type RegisterValue,
   type Session,
   type WriteOutcome,
-} from '../../../src/consul/index.ts';
+} from '../../../src/consensus/consul/index.ts';
 import { eventually } from '../../support/eventually.ts';
 
 interface Owner {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { rm } from 'node:fs/promises';
 import { describe, it, type TestContext } from 'node:test';
-import { RegisterMalformed, type RegisterSnapshot } from '../../../src/consul/index.ts';
+import { RegisterMalformed, type RegisterSnapshot } from '../../../src/consensus/consul/index.ts';
 import { testConsul } from '../../support/consul.ts';
 import { eventually } from '../../support/eventually.ts';
 import { claimOf, consul, done, electionOf, type TestElection } from './support.ts';

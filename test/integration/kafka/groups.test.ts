@@ -4,7 +4,7 @@ import { type TestContext, test } from 'node:test';
 import { Consumer, MessagesStreamModes, stringDeserializers } from '@platformatic/kafka';
 import { Kafka, logLevel, Partitioners } from 'kafkajs';
 import { LogClient, Producer } from '../../../src/client/index.ts';
-import type { GroupInfo } from '../../../src/contract/index.ts';
+import type { GroupInfo } from '../../../src/common/contract/index.ts';
 import { sharedConsul } from '../../support/consul.ts';
 import { eventually } from '../../support/eventually.ts';
 import { Loggers } from '../../support/loggers.ts';

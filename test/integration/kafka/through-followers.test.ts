@@ -1,7 +1,7 @@
 // What clients ask of any logger, on real loggers: followers pass changes on to the leader, and leave out a logger that is down.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { OPERATIONS } from '../../../src/kafka/changes.ts';
+import { OPERATIONS } from '../../../src/interfaces/kafka/changes.ts';
 import { sharedConsul } from '../../support/consul.ts';
 import { eventually } from '../../support/eventually.ts';
 import { alter, createTopic, metadataOf, settingsOf } from '../../support/kafka-admin.ts';

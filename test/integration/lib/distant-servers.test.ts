@@ -13,12 +13,12 @@ import { after, afterEach, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { Worker } from 'node:worker_threads';
-import { s3Stores } from '../../../src/bucket/s3-store.ts';
 import { Http } from '../../../src/client/http.ts';
-import { DISTANT_ATTEMPT_TIMEOUT_MS } from '../../../src/lib/addresses.ts';
-import { dial } from '../../../src/peers/sockets.ts';
-import { Sender } from '../../../src/shipping/sender.ts';
-import { freePorts } from '../../../src/stack/ports.ts';
+import { DISTANT_ATTEMPT_TIMEOUT_MS } from '../../../src/common/lib/addresses.ts';
+import { dial } from '../../../src/consensus/peers/sockets.ts';
+import { Sender } from '../../../src/pod-logs/shipping/sender.ts';
+import { s3Stores } from '../../../src/storage/bucket/s3-store.ts';
+import { freePorts } from '../../../src/tools/local-cluster/ports.ts';
 import { restoreLookup } from '../../support/far-name.js';
 import { programFile } from '../../support/programs.ts';
 

@@ -6,10 +6,10 @@ import { type AddressInfo, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { freePorts } from '../../../src/stack/ports.ts';
+import { freePorts } from '../../../src/tools/local-cluster/ports.ts';
 import { programFile } from '../../support/programs.ts';
 
-const program = new URL('../../../src/lib/program.ts', import.meta.url).href;
+const program = new URL('../../../src/common/lib/program.ts', import.meta.url).href;
 const loggerMain = programFile('logger');
 
 /** Runs `script` around runProgram; resolves with exit code and stderr. `act` is called at its first line of stdout. */

@@ -7,8 +7,8 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { createInterface } from 'node:readline';
 import test from 'node:test';
-import { recordsOf } from '../../../src/batch/index.ts';
-import { NodeDisk, type OpenedLog, openLog } from '../../../src/log/index.ts';
+import { recordsOf } from '../../../src/common/batch/index.ts';
+import { NodeDisk, type OpenedLog, openLog } from '../../../src/storage/log/index.ts';
 import { neverRoom } from '../../support/log-fixture.ts';
 
 const KILLS = 4;

@@ -29,9 +29,9 @@ test('the command of the dev stage runs a logger with the gateway’s sources, t
   for (const path of ['package.json', 'src', 'scripts/dev'])
     await cp(path, join(app, path), { recursive: true });
   await symlink(resolve('node_modules'), join(app, 'node_modules'));
-  await promisify(execFile)('sh', ['-c', instruction(/^RUN (for program in [\s\S]*?done)$/m)], { cwd: app });
+  await promisify(execFile)('sh', ['-c', instruction(/^RUN (for folder in [\s\S]*?done)$/m)], { cwd: app });
   const edits = prepareVolume(join(app, 'edits'), 'src', 'session');
-  await appendFile(join(edits, 'lib/program.ts'), `console.log('an edit before the start');\n`);
+  await appendFile(join(edits, 'common/lib/program.ts'), `console.log('an edit before the start');\n`);
   const gateway = createSourceServer(edits).listen(0, '127.0.0.1');
   await once(gateway, 'listening');
   const loggers = await Loggers.make(t, {
@@ -59,10 +59,10 @@ test('the command of the dev stage runs a logger with the gateway’s sources, t
     assert.deepEqual([first.status, await first.text()], [503, ''], 'the supervisor answers first');
     const epoch = await eventually('it leads', () => leads(0));
     assert.ok(logger.lines.includes('an edit before the start'));
-    await appendFile(join(edits, 'config.ts'), 'const typo = ;\n');
+    await appendFile(join(edits, 'common/config.ts'), 'const typo = ;\n');
     await eventually('it shows the error', async () => /SyntaxError/.test(await (await ask('/'))?.text()));
     assert.deepEqual([(await ask('/livez')).status, (await ask('/readyz')).status], [200, 503]);
-    await cp('src/config.ts', join(edits, 'config.ts'));
+    await cp('src/common/config.ts', join(edits, 'common/config.ts'));
     await eventually('it leads again', () => leads(epoch));
   } finally {
     // If the supervisor were killed, the logger would keep running.

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { Kafka, logLevel } from 'kafkajs';
 import { LogClient } from '../../../src/client/index.ts';
-import { FORMAT_MIN } from '../../../src/log/index.ts';
+import { FORMAT_MIN } from '../../../src/storage/log/index.ts';
 import { sharedConsul } from '../../support/consul.ts';
 import { eventually } from '../../support/eventually.ts';
 import { appendCompressed, succeed, valuesAt } from '../../support/features.ts';

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { LogClient, Producer, type ReadRecord } from '../../../src/client/index.ts';
-import { verifyLive } from '../../../src/verify/index.ts';
+import { verifyLive } from '../../../src/tools/verify/index.ts';
 import { sharedConsul } from '../../support/consul.ts';
 import { eventually } from '../../support/eventually.ts';
 import { Loggers } from '../../support/loggers.ts';

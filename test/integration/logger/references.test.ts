@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { freePorts } from '../../../src/stack/ports.ts';
+import { freePorts } from '../../../src/tools/local-cluster/ports.ts';
 import { runCli, startCli } from '../../support/cli.ts';
 import { testConsul } from '../../support/consul.ts';
 import { eventually } from '../../support/eventually.ts';

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
-import type { LeadershipEpoch } from '../../../src/contract/index.ts';
+import type { LeadershipEpoch } from '../../../src/common/contract/index.ts';
 import { sharedConsul } from '../../support/consul.ts';
 import { eventually } from '../../support/eventually.ts';
 import type { LoggerProcess } from '../../support/logger-process.ts';

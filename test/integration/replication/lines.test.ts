@@ -1,7 +1,7 @@
 // Shippers send to a follower of real loggers.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { RECORDS_PER_APPEND_MAX } from '../../../src/limits.ts';
+import { RECORDS_PER_APPEND_MAX } from '../../../src/common/limits.ts';
 import { assertProblem, rowsOf, send } from '../../support/api.ts';
 import { sharedConsul } from '../../support/consul.ts';
 import { eventually } from '../../support/eventually.ts';

@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict';
 import { readFile, writeFile } from 'node:fs/promises';
 import { test } from 'node:test';
-import { encodeBatch, readHeader, stampBatch } from '../../../src/batch/index.ts';
+import { encodeBatch, readHeader, stampBatch } from '../../../src/common/batch/index.ts';
 import { runCli } from '../../support/cli.ts';
 import { runInProcess } from '../../support/cli-in-process.ts';
 import { sharedConsul } from '../../support/consul.ts';

@@ -3,7 +3,7 @@
 // requests it. If the register is deleted too, they must start without help.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Problem } from '../../../src/errors.ts';
+import type { Problem } from '../../../src/common/errors.ts';
 import { sharedConsul } from '../../support/consul.ts';
 import { eventually } from '../../support/eventually.ts';
 import type { LoggerProcess } from '../../support/logger-process.ts';

@@ -1,9 +1,9 @@
 // The demo shows its incident for as long as it runs. Time is simulated.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { demoLogsOf } from '../../../src/stack/demo.ts';
-import { DemoLines, demoRequests } from '../../../src/stack/demo-lines.ts';
-import { sendPodLogs } from '../../../src/stack/pod-logs.ts';
+import { demoLogsOf } from '../../../src/tools/local-cluster/demo.ts';
+import { DemoLines, demoRequests } from '../../../src/tools/local-cluster/demo-lines.ts';
+import { sendPodLogs } from '../../../src/tools/local-cluster/pod-logs.ts';
 import { FAILURES } from '../../fixtures/failures/depot.ts';
 import { startApi } from '../../support/api.ts';
 import { TestLogger } from '../../support/test-logger.ts';

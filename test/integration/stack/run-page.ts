@@ -7,8 +7,8 @@ import { mkdtemp, readFile, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { busyPorts, layoutOf } from '../../../src/stack/layout.ts';
-import { freePorts, reserve } from '../../../src/stack/ports.ts';
+import { busyPorts, layoutOf } from '../../../src/tools/local-cluster/layout.ts';
+import { freePorts, reserve } from '../../../src/tools/local-cluster/ports.ts';
 import { type Owner, StackProcess } from './stack-process.ts';
 
 const ROOT = fileURLToPath(new URL('../../../', import.meta.url));

@@ -6,7 +6,7 @@ import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { LogClient, type ReadRecord } from '../../../src/client/index.ts';
-import type { ReadyEvent, StackEvent } from '../../../src/stack/events.ts';
+import type { ReadyEvent, StackEvent } from '../../../src/tools/local-cluster/events.ts';
 import { eventually } from '../../support/eventually.ts';
 import { programFile } from '../../support/programs.ts';
 

@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { freePorts } from '../../../src/stack/ports.ts';
+import { freePorts } from '../../../src/tools/local-cluster/ports.ts';
 import { testConsul } from '../../support/consul.ts';
 import { eventually } from '../../support/eventually.ts';
 import { DEPOT, POD_LOGS } from '../../support/pod-logs.ts';

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { test } from 'node:test';
-import { recordsOf } from '../../../src/batch/index.ts';
-import { FORMAT } from '../../../src/log/index.ts';
+import { recordsOf } from '../../../src/common/batch/index.ts';
+import { FORMAT } from '../../../src/storage/log/index.ts';
 import { sharedConsul } from '../../support/consul.ts';
 import { succeed, valuesAt } from '../../support/features.ts';
 import { KafkaClient } from '../../support/kafka-client.ts';

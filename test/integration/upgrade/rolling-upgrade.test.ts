@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { LogClient } from '../../../src/client/index.ts';
-import { FORMAT_MIN } from '../../../src/log/index.ts';
+import { FORMAT_MIN } from '../../../src/storage/log/index.ts';
 import { sharedConsul } from '../../support/consul.ts';
 import { eventually } from '../../support/eventually.ts';
 import { succeed, valuesAt } from '../../support/features.ts';

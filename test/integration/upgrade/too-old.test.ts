@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { FORMAT, FORMAT_MIN } from '../../../src/log/index.ts';
+import { FORMAT, FORMAT_MIN } from '../../../src/storage/log/index.ts';
 import { runCli } from '../../support/cli.ts';
 import { sharedConsul } from '../../support/consul.ts';
 import { eventually } from '../../support/eventually.ts';

@@ -14,7 +14,7 @@ import type {
   HistoryLine,
   ReadCall,
   SummaryLine,
-} from '../../../src/verify/index.ts';
+} from '../../../src/tools/verify/index.ts';
 import { runCli } from '../../support/cli.ts';
 import { sharedConsul } from '../../support/consul.ts';
 import { eventually } from '../../support/eventually.ts';

@@ -3,7 +3,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { guardChild } from '../../../src/stack/child.ts';
+import { guardChild } from '../../../src/tools/local-cluster/child.ts';
 
 const [
   ,

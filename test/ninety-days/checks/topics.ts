@@ -1,6 +1,6 @@
 // No rule changes or deletes a user's topic.
 import assert from 'node:assert/strict';
-import type { TopicInfo } from '../../../src/contract/index.ts';
+import type { TopicInfo } from '../../../src/common/contract/index.ts';
 import type { Check, World } from '../world.ts';
 
 export function topicsCheck({ model, installation }: World): Check {

@@ -1,11 +1,11 @@
 // Checks that a backup is one state of the committed log, and that a log which is restored from it would find its records.
 import assert from 'node:assert/strict';
-import { endOffsetOf, plainBatches, recordsOf, unmerged } from '../../../src/batch/index.ts';
-import type { Found } from '../../../src/bucket/find.ts';
-import { Reader, type Stores, seedOf } from '../../../src/bucket/index.ts';
-import { localFirstOf } from '../../../src/log/index.ts';
-import { partitionIdIn } from '../../../src/log/partitions/cut.ts';
-import { decodeSnapshot } from '../../../src/log/tables/snapshot.ts';
+import { endOffsetOf, plainBatches, recordsOf, unmerged } from '../../../src/common/batch/index.ts';
+import type { Found } from '../../../src/storage/bucket/find.ts';
+import { Reader, type Stores, seedOf } from '../../../src/storage/bucket/index.ts';
+import { localFirstOf } from '../../../src/storage/log/index.ts';
+import { partitionIdIn } from '../../../src/storage/log/partitions/cut.ts';
+import { decodeSnapshot } from '../../../src/storage/log/tables/snapshot.ts';
 import type { Shelf } from '../packs/shelf.ts';
 
 export async function checkBackup(stores: Stores, { url, backup }: Found, shelf: Shelf): Promise<void> {

@@ -1,10 +1,10 @@
 // Gives the loggers of a run with packs a bucket: from the start, or one after another in a rollout. One logger may be set up wrongly,
 // and all may leave the bucket. Besides all that such a run checks, the newest backup and those of the history must be complete at any
 // moment.
-import { readBackup } from '../../../src/bucket/backup.ts';
-import { Bucket, folderOf, seedOf } from '../../../src/bucket/index.ts';
-import { stampOf } from '../../../src/bucket/keys.ts';
-import type { KeepSettings } from '../../../src/cleaner/index.ts';
+import { readBackup } from '../../../src/storage/bucket/backup.ts';
+import { Bucket, folderOf, seedOf } from '../../../src/storage/bucket/index.ts';
+import { stampOf } from '../../../src/storage/bucket/keys.ts';
+import type { KeepSettings } from '../../../src/storage/cleaner/index.ts';
 import { Violation } from '../checker.ts';
 import { START_MS } from '../clocks.ts';
 import type { Cluster } from '../cluster.ts';

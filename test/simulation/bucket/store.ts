@@ -1,6 +1,7 @@
 // A bucket that is slow, fails, goes away, and carries out requests late or twice, also after their sender has died.
-import type { Store } from '../../../src/bucket/index.ts';
-import { LoggerError } from '../../../src/errors.ts';
+
+import { LoggerError } from '../../../src/common/errors.ts';
+import type { Store } from '../../../src/storage/bucket/index.ts';
 import { MemoryBucket } from '../../support/memory-bucket.ts';
 import type { Owner, World } from '../world.ts';
 

@@ -1,8 +1,8 @@
 // A node's log files and the collector's state directory, in memory.
 import { basename, dirname } from 'node:path';
 import { gzipSync } from 'node:zlib';
-import { KUBELET_NAME } from '../../../src/collector/files.ts';
-import { GzipFile } from '../../../src/collector/gzip.ts';
+import { KUBELET_NAME } from '../../../src/pod-logs/collector/files.ts';
+import { GzipFile } from '../../../src/pod-logs/collector/gzip.ts';
 
 export class MemoryFiles {
   /** By path: `{ inode, bytes, modifiedMs }`. */

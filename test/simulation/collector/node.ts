@@ -1,9 +1,9 @@
 // One node with the real collector, in simulated time. Its loggers recognize only the retry of a sender's last request, as after a failover.
-import { Collector } from '../../../src/collector/collector.ts';
-import { POLL_MS } from '../../../src/collector/pace.ts';
-import { Queue } from '../../../src/collector/queue.ts';
-import { entriesOf } from '../../../src/shipping/otlp.ts';
-import { sequelOf } from '../../../src/shipping/rejections.ts';
+import { Collector } from '../../../src/pod-logs/collector/collector.ts';
+import { POLL_MS } from '../../../src/pod-logs/collector/pace.ts';
+import { Queue } from '../../../src/pod-logs/collector/queue.ts';
+import { entriesOf } from '../../../src/pod-logs/shipping/otlp.ts';
+import { sequelOf } from '../../../src/pod-logs/shipping/rejections.ts';
 import { DiskError, MemoryFiles, MemoryStore } from './disks.ts';
 
 export const START_MS = Date.parse('2026-01-31T12:00:00Z');

@@ -1,8 +1,8 @@
 // One term of a leader with a real log, cleaner, bucket and eraser. Its jobs run side by side, and it can be deposed at any write.
 import { setImmediate as turn } from 'node:timers/promises';
-import { Cleaner, DEFAULT_SIZES } from '../../../src/cleaner/index.ts';
-import { LoggerError } from '../../../src/errors.ts';
-import { erasureIn } from '../../../src/log/index.ts';
+import { LoggerError } from '../../../src/common/errors.ts';
+import { Cleaner, DEFAULT_SIZES } from '../../../src/storage/cleaner/index.ts';
+import { erasureIn } from '../../../src/storage/log/index.ts';
 import { eraserFor } from '../../support/erasure.ts';
 import { openOn, PROMISE } from '../../support/log-fixture.ts';
 import type { MemoryBucket } from '../../support/memory-bucket.ts';

@@ -12,8 +12,8 @@ import {
   recordsOf,
   stampTime,
   wholeBatches,
-} from '../../../src/batch/index.ts';
-import { erasureIn, FORMAT_MAX, localFirstOf } from '../../../src/log/index.ts';
+} from '../../../src/common/batch/index.ts';
+import { erasureIn, FORMAT_MAX, localFirstOf } from '../../../src/storage/log/index.ts';
 import { URL } from '../../support/bucket-leader.ts';
 import { create } from '../../support/erasure.ts';
 import { collectedBatches } from '../../support/ingest.ts';

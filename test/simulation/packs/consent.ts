@@ -1,6 +1,6 @@
-// What the loggers' variables allow at most. It shares no code with src/cleaner/policy.ts. A logger may go by variables that another one
+// What the loggers' variables allow at most. It shares no code with src/storage/cleaner/policy.ts. A logger may go by variables that another one
 // had earlier, so whatever was once allowed stays so.
-import type { KeepSettings } from '../../../src/cleaner/index.ts';
+import type { KeepSettings } from '../../../src/storage/cleaner/index.ts';
 
 export class Consent {
   /** All that each logger has had, by its id. */

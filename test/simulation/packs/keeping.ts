@@ -1,9 +1,9 @@
 // Starts the jobs of every logger's storage, and offers the requests and the checks of runs with retention by topic and compaction.
-import { contentCrc, encodeBatch, recordsOf } from '../../../src/batch/index.ts';
-import type { KeepSettings } from '../../../src/cleaner/index.ts';
-import { LoggerError } from '../../../src/errors.ts';
+import { contentCrc, encodeBatch, recordsOf } from '../../../src/common/batch/index.ts';
+import { LoggerError } from '../../../src/common/errors.ts';
 import { MemberProfiles } from '../../../src/logger/agreements/member-settings.ts';
-import type { PartitionLog } from '../../../src/service/index.ts';
+import type { KeepSettings } from '../../../src/storage/cleaner/index.ts';
+import type { PartitionLog } from '../../../src/storage/operations/index.ts';
 import { Violation } from '../checker.ts';
 import type { Cluster } from '../cluster.ts';
 import type { Machine } from '../machine.ts';

@@ -1,5 +1,5 @@
 // Random use of topics with every kind of retention, under random faults. One logger may have another retention of the log.
-import { LoggerError } from '../../../src/errors.ts';
+import { LoggerError } from '../../../src/common/errors.ts';
 import type { Machine } from '../machine.ts';
 import { DEFAULT } from '../model.ts';
 import { anyFault } from '../nemesis.ts';

@@ -1,7 +1,7 @@
 // Schedules for retention by topic, compaction and merging. Their mutants are in test/mutants/packs.ts.
 import assert from 'node:assert/strict';
-import { stampTime, topicOf } from '../../../src/batch/index.ts';
-import type { Command, DurableLog } from '../../../src/log/index.ts';
+import { stampTime, topicOf } from '../../../src/common/batch/index.ts';
+import type { Command, DurableLog } from '../../../src/storage/log/index.ts';
 import type { Cluster } from '../cluster.ts';
 import type { DiskStorage } from '../disk-storage.ts';
 import type { Machine } from '../machine.ts';

@@ -1,6 +1,6 @@
 // What each partition may have lost, worked out from the committed log and the clients' requests alone. It shares no code with the product's
 // tables: a command counts only as far as the settings at its place in the log justify it.
-import type { Command } from '../../../src/log/index.ts';
+import type { Command } from '../../../src/storage/log/index.ts';
 import type { Batch, Checker } from '../checker.ts';
 import { DEFAULT } from '../model.ts';
 import { Consent } from './consent.ts';

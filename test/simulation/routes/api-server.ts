@@ -5,8 +5,8 @@ import {
   type LeaderEndpoints,
   type Pod,
   type PodPatch,
-} from '../../../src/kubernetes/index.ts';
-import { patchRequest, podOf } from '../../../src/kubernetes/pods.ts';
+} from '../../../src/common/kubernetes/index.ts';
+import { patchRequest, podOf } from '../../../src/common/kubernetes/pods.ts';
 import { PodStore } from '../../support/pod-store.ts';
 import { Violation } from '../checker.ts';
 import type { Cluster } from '../cluster.ts';

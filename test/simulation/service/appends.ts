@@ -1,8 +1,8 @@
 // Appends through the service and through Produce. Producers look at the log that they write to, so they can repeat a batch that is not
 // committed yet, and know which answer is right.
-import { contentCrc, encodeBatch, type ProducerStamp } from '../../../src/batch/index.ts';
-import { type ErrorCode, LoggerError } from '../../../src/errors.ts';
-import { KAFKA_ERRORS } from '../../../src/kafka/errors.ts';
+import { contentCrc, encodeBatch, type ProducerStamp } from '../../../src/common/batch/index.ts';
+import { type ErrorCode, LoggerError } from '../../../src/common/errors.ts';
+import { KAFKA_ERRORS } from '../../../src/interfaces/kafka/errors.ts';
 import { gzipped, withAttributes } from '../../support/kafka-batches.ts';
 import { appendTo } from '../../support/service.ts';
 import { sizeOf } from '../client.ts';

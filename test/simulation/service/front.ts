@@ -1,21 +1,26 @@
 // What clients reach of one logger process: the product's service and Kafka's handlers. Only sockets and the wire format are left out.
 
-import { LoggerError } from '../../../src/errors.ts';
-import type { GroupTable } from '../../../src/groups/table.ts';
-import { failed } from '../../../src/kafka/outcome.ts';
-import { ProduceOrder } from '../../../src/kafka/produce-order.ts';
-import { ReadAhead } from '../../../src/kafka/read-ahead.ts';
-import { kafkaHandlers } from '../../../src/kafka/serve.ts';
-import type { Handlers, KafkaContext, KafkaNode } from '../../../src/kafka/types.ts';
-import { APIS, type ApiName, type RequestOf, type ResponseOf } from '../../../src/kafka/wire/schema.ts';
-import type { Clock } from '../../../src/lib/clock.ts';
-import { loopShare } from '../../../src/lib/loop-share.ts';
-import { WorkQueue } from '../../../src/lib/turns.ts';
-import type { DurableLog } from '../../../src/log/index.ts';
+import { LoggerError } from '../../../src/common/errors.ts';
+import type { Clock } from '../../../src/common/lib/clock.ts';
+import { loopShare } from '../../../src/common/lib/loop-share.ts';
+import { WorkQueue } from '../../../src/common/lib/turns.ts';
+import { Permissions } from '../../../src/common/security/index.ts';
+import { failed } from '../../../src/interfaces/kafka/outcome.ts';
+import { ProduceOrder } from '../../../src/interfaces/kafka/produce-order.ts';
+import { ReadAhead } from '../../../src/interfaces/kafka/read-ahead.ts';
+import { kafkaHandlers } from '../../../src/interfaces/kafka/serve.ts';
+import type { Handlers, KafkaContext, KafkaNode } from '../../../src/interfaces/kafka/types.ts';
+import {
+  APIS,
+  type ApiName,
+  type RequestOf,
+  type ResponseOf,
+} from '../../../src/interfaces/kafka/wire/schema.ts';
 import type { ReplicationDriver } from '../../../src/logger/driver/index.ts';
 import { Storage, type StorageParts } from '../../../src/logger/storage.ts';
-import { Permissions } from '../../../src/security/index.ts';
-import type { Service } from '../../../src/service/index.ts';
+import type { GroupTable } from '../../../src/storage/groups/table.ts';
+import type { DurableLog } from '../../../src/storage/log/index.ts';
+import type { Service } from '../../../src/storage/operations/index.ts';
 import { ADMIN_SOURCE } from '../../support/kafka-server.ts';
 import type { Random } from '../../support/random.ts';
 import { serviceOn } from '../../support/service.ts';

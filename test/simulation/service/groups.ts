@@ -1,8 +1,8 @@
 // Commits, reads and deletes the offsets of consumer groups. Changes must be committed when they are acknowledged, and reads are
 // linearizable: they show a committed state that is not older than the request.
-import type { GroupInfo } from '../../../src/contract/index.ts';
-import { LoggerError } from '../../../src/errors.ts';
-import { errorCodeIn, KAFKA_ERRORS } from '../../../src/kafka/errors.ts';
+import type { GroupInfo } from '../../../src/common/contract/index.ts';
+import { LoggerError } from '../../../src/common/errors.ts';
+import { errorCodeIn, KAFKA_ERRORS } from '../../../src/interfaces/kafka/errors.ts';
 import { endIn, type State } from '../model.ts';
 import { outcomeOf, type Question, Unanswered, type Visit } from './visit.ts';
 

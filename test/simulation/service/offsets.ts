@@ -1,6 +1,7 @@
 // Questions for an offset: by time, at the ends of a topic, and at the end of an epoch.
-import { KAFKA_ERRORS } from '../../../src/kafka/errors.ts';
-import { binarySearch } from '../../../src/lib/binary-search.ts';
+
+import { binarySearch } from '../../../src/common/lib/binary-search.ts';
+import { KAFKA_ERRORS } from '../../../src/interfaces/kafka/errors.ts';
 import { endIn } from '../model.ts';
 import { type Question, Unanswered, type Visit } from './visit.ts';
 

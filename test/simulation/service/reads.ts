@@ -1,8 +1,8 @@
 // Reads through the service and through Fetch. Whatever is served must be committed, at its offset in its topic, without holes.
-import { recordsOf } from '../../../src/batch/index.ts';
-import { LoggerError } from '../../../src/errors.ts';
-import { KAFKA_ERRORS } from '../../../src/kafka/errors.ts';
-import type { ResponseOf } from '../../../src/kafka/wire/schema.ts';
+import { recordsOf } from '../../../src/common/batch/index.ts';
+import { LoggerError } from '../../../src/common/errors.ts';
+import { KAFKA_ERRORS } from '../../../src/interfaces/kafka/errors.ts';
+import type { ResponseOf } from '../../../src/interfaces/kafka/wire/schema.ts';
 import { show } from '../checker.ts';
 import { DEFAULT, endIn, type ModelTopic, topicIn } from '../model.ts';
 import { describe } from '../watched-log.ts';

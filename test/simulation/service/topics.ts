@@ -1,7 +1,7 @@
 // Creates and deletes topics, through the service and through Kafka's protocol. A client takes "exists already" and "there is none" for
 // success too, so these answers must also rest on committed commands.
-import { LoggerError } from '../../../src/errors.ts';
-import { KAFKA_ERRORS } from '../../../src/kafka/errors.ts';
+import { LoggerError } from '../../../src/common/errors.ts';
+import { KAFKA_ERRORS } from '../../../src/interfaces/kafka/errors.ts';
 import { DEFAULT, namedIn, partitionsIn, type State, topicIn } from '../model.ts';
 import { outcomeOf, type Question, Unanswered, type Visit } from './visit.ts';
 

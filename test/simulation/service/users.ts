@@ -1,6 +1,6 @@
 // Users of the service layer. Each asks random questions, mostly of a logger that believes it leads, and often several at once, so that
 // one request meets what another has appended but not committed.
-import { LoggerError } from '../../../src/errors.ts';
+import { LoggerError } from '../../../src/common/errors.ts';
 import { Violation } from '../checker.ts';
 import type { Cluster } from '../cluster.ts';
 import type { Machine } from '../machine.ts';

@@ -1,5 +1,5 @@
 // What one logger should know at one moment, by the model and the batches in its log.
-import type { EpochEntry } from '../../../src/log/index.ts';
+import type { EpochEntry } from '../../../src/storage/log/index.ts';
 import type { Batch } from '../checker.ts';
 import type { Ledger } from '../ledger.ts';
 import { after, type State } from '../model.ts';

@@ -1,6 +1,6 @@
 // One request to one logger. A question sends it and judges the answer at once, by what the logger knew before and knows now.
-import { type ErrorCode, LoggerError } from '../../../src/errors.ts';
-import { errorNameOf, KAFKA_ERRORS } from '../../../src/kafka/errors.ts';
+import { type ErrorCode, LoggerError } from '../../../src/common/errors.ts';
+import { errorNameOf, KAFKA_ERRORS } from '../../../src/interfaces/kafka/errors.ts';
 import type { Random } from '../../support/random.ts';
 import { type Checker, Violation } from '../checker.ts';
 import { DEFAULT, endIn, type ModelTopic, namedIn, partitionsIn, type State, topicIn } from '../model.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { newStamp } from '../../../src/bucket/keys.ts';
+import { newStamp } from '../../../src/storage/bucket/keys.ts';
 import { backupFigures } from '../../bench/pods/silent/backups.ts';
 
 const upload = (epoch: number, attempt: number) => `log/shared/${newStamp(epoch, attempt, 'abcdef')}-1.log`;

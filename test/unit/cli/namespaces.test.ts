@@ -1,7 +1,7 @@
 // dlog where each namespace has a topic, for a team that may read two of them.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Tokens } from '../../../src/security/index.ts';
+import { Tokens } from '../../../src/common/security/index.ts';
 import { startApi, until } from '../../support/api.ts';
 import { runInProcess } from '../../support/cli-in-process.ts';
 import { PODS_SETTINGS, sendLines } from '../../support/namespaces.ts';

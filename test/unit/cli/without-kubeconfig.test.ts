@@ -5,7 +5,7 @@ import { parseArguments } from '../../../src/cli/arguments.ts';
 import { CliError, NoKubeconfig } from '../../../src/cli/failures.ts';
 import { KubeLoggers } from '../../../src/cli/kube/index.ts';
 import { run } from '../../../src/cli/run.ts';
-import { freePorts } from '../../../src/stack/ports.ts';
+import { freePorts } from '../../../src/tools/local-cluster/ports.ts';
 import { startPods } from '../../support/shop-pods.ts';
 
 test('only a command that does not ask for Kubernetes may use the logger on this machine', () => {

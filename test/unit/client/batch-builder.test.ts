@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { encodeBatch, judgeOffered, recordsOf } from '../../../src/batch/index.ts';
 import { BatchBuilder } from '../../../src/client/batch-builder.ts';
+import { encodeBatch, judgeOffered, recordsOf } from '../../../src/common/batch/index.ts';
 
 const STAMP = { id: 7n, epoch: 3, sequence: 9 };
 const LIMITS = { recordBytes: 2 ** 20, maxRecords: 65_536 };

@@ -5,8 +5,8 @@ import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ConnectError } from '../../../src/client/connect.ts';
 import { Http, type HttpResponse, readBody, TimeoutError } from '../../../src/client/http.ts';
-import { Deadline } from '../../../src/lib/deadline.ts';
-import { blockThread } from '../peers/children.ts';
+import { Deadline } from '../../../src/common/lib/deadline.ts';
+import { blockThread } from '../consensus/peers/children.ts';
 import { answer, type Owner, ScriptedLogger, silence } from './scripted-logger.ts';
 
 const get = { method: 'GET', path: '/x' } as const;

@@ -6,9 +6,9 @@ import { once } from 'node:events';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import { createServer as createSecureServer } from 'node:https';
 import type { AddressInfo, Socket } from 'node:net';
-import { batchesProblem, type LogRecord, readHeader, recordsOf } from '../../../src/batch/index.ts';
-import { type ErrorCode, LoggerError, problemOf } from '../../../src/errors.ts';
-import { VERSION } from '../../../src/version.ts';
+import { batchesProblem, type LogRecord, readHeader, recordsOf } from '../../../src/common/batch/index.ts';
+import { type ErrorCode, LoggerError, problemOf } from '../../../src/common/errors.ts';
+import { VERSION } from '../../../src/common/version.ts';
 import type { Pair } from '../../support/authority.ts';
 
 export interface Received {

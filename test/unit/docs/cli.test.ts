@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { globSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { commandsOf, defineCommands, nameOf } from '../../../src/cli/command-line.ts';
-import { defineFlags } from '../../../src/stack/flags.ts';
+import { defineFlags } from '../../../src/tools/local-cluster/flags.ts';
 import { parsePage } from '../../support/markdown.ts';
 
 const dlog = defineCommands();

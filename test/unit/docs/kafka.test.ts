@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { KAFKA_ERRORS } from '../../../src/kafka/errors.ts';
-import { APIS } from '../../../src/kafka/wire/schema.ts';
+import { KAFKA_ERRORS } from '../../../src/interfaces/kafka/errors.ts';
+import { APIS } from '../../../src/interfaces/kafka/wire/schema.ts';
 
 const page = readFileSync(new URL('../../../docs/reference/kafka.md', import.meta.url), 'utf8');
 

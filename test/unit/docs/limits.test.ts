@@ -3,23 +3,8 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { BOUNDS } from '../../../src/api/bounds.ts';
-import { LOKI_MAX } from '../../../src/api/loki/parameters.ts';
-import { PUSH_MAX } from '../../../src/api/loki/push.ts';
-import { TOPICS_MAX } from '../../../src/api/request/rule.ts';
-import { PRODUCER_EPOCH_MAX, SEQUENCE_MODULUS } from '../../../src/batch/batch.ts';
-import { LINE_ERASURE_LIMITS } from '../../../src/contract/index.ts';
-import { GROUP_ABANDONED_MS } from '../../../src/groups/eviction.ts';
-import {
-  GROUP_ASSIGNMENTS_MAX_BYTES,
-  GROUP_MAX_BYTES,
-  GROUP_MEMBERS_MAX,
-  GROUPS_MAX_BYTES,
-  WIDE_GROUPS_MAX_BYTES,
-} from '../../../src/groups/room.ts';
-import { GROUP_PATTERNS_MAX } from '../../../src/groups/subscriptions.ts';
-import { LOGIN_REQUEST_MAX_BYTES } from '../../../src/kafka/request-sizes.ts';
-import { BOUNDS as KAFKA_BOUNDS } from '../../../src/kafka/server.ts';
+import { PRODUCER_EPOCH_MAX, SEQUENCE_MODULUS } from '../../../src/common/batch/batch.ts';
+import { LINE_ERASURE_LIMITS } from '../../../src/common/contract/index.ts';
 import {
   ARCHIVED_BLOCKS_MAX,
   BATCHES_PER_PRODUCER,
@@ -31,19 +16,39 @@ import {
   MESSAGE_MAX_BYTES,
   PARTITIONS_MAX,
   RECORDS_PER_APPEND_MAX,
-} from '../../../src/limits.ts';
-import { PARTITIONED_PRODUCERS_MAX, PRODUCER_EXPIRY_MS } from '../../../src/log/tables/producers.ts';
-import { STALL_MS } from '../../../src/memory/arbiter.ts';
-import { LONG_SEARCHES, PAUSED_SEARCHES, RESOURCES, WIDE_SEARCHES } from '../../../src/memory/queues.ts';
-import { EPOCHS_MAX } from '../../../src/peers/limits.ts';
-import { FIELDS_MAX, NAME_CHARS_MAX } from '../../../src/search/fields/json.ts';
-import { INSTRUCTIONS_MAX } from '../../../src/search/filter/values.ts';
-import { TEMPLATE_MAX } from '../../../src/search/logql/template/parse.ts';
-import { LOGQL_MAX } from '../../../src/search/logql/tokens.ts';
-import { SERIES_MAX } from '../../../src/search/protocol/logql.ts';
-import { QUERY_MAX } from '../../../src/search/query/syntax.ts';
-import { SEARCHED_BYTES_MAX } from '../../../src/search/records/page.ts';
-import { LEADER_WAIT_MS } from '../../../src/service/waiters.ts';
+} from '../../../src/common/limits.ts';
+import { STALL_MS } from '../../../src/common/memory/arbiter.ts';
+import {
+  LONG_SEARCHES,
+  PAUSED_SEARCHES,
+  RESOURCES,
+  WIDE_SEARCHES,
+} from '../../../src/common/memory/queues.ts';
+import { EPOCHS_MAX } from '../../../src/consensus/peers/limits.ts';
+import { BOUNDS } from '../../../src/interfaces/http/bounds.ts';
+import { LOKI_MAX } from '../../../src/interfaces/http/loki/parameters.ts';
+import { PUSH_MAX } from '../../../src/interfaces/http/loki/push.ts';
+import { TOPICS_MAX } from '../../../src/interfaces/http/request/rule.ts';
+import { LOGIN_REQUEST_MAX_BYTES } from '../../../src/interfaces/kafka/request-sizes.ts';
+import { BOUNDS as KAFKA_BOUNDS } from '../../../src/interfaces/kafka/server.ts';
+import { FIELDS_MAX, NAME_CHARS_MAX } from '../../../src/pod-logs/search/fields/json.ts';
+import { INSTRUCTIONS_MAX } from '../../../src/pod-logs/search/filter/values.ts';
+import { TEMPLATE_MAX } from '../../../src/pod-logs/search/logql/template/parse.ts';
+import { LOGQL_MAX } from '../../../src/pod-logs/search/logql/tokens.ts';
+import { SERIES_MAX } from '../../../src/pod-logs/search/protocol/logql.ts';
+import { QUERY_MAX } from '../../../src/pod-logs/search/query/syntax.ts';
+import { SEARCHED_BYTES_MAX } from '../../../src/pod-logs/search/records/page.ts';
+import { GROUP_ABANDONED_MS } from '../../../src/storage/groups/eviction.ts';
+import {
+  GROUP_ASSIGNMENTS_MAX_BYTES,
+  GROUP_MAX_BYTES,
+  GROUP_MEMBERS_MAX,
+  GROUPS_MAX_BYTES,
+  WIDE_GROUPS_MAX_BYTES,
+} from '../../../src/storage/groups/room.ts';
+import { GROUP_PATTERNS_MAX } from '../../../src/storage/groups/subscriptions.ts';
+import { PARTITIONED_PRODUCERS_MAX, PRODUCER_EXPIRY_MS } from '../../../src/storage/log/tables/producers.ts';
+import { LEADER_WAIT_MS } from '../../../src/storage/operations/waiters.ts';
 
 const page = readFileSync(new URL('../../../docs/reference/limits.md', import.meta.url), 'utf8');
 const UNITS = { KiB: 2 ** 10, MiB: 2 ** 20, s: 1000, minutes: 60_000, days: 86_400_000 };

@@ -7,7 +7,7 @@ import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { parse } from 'yaml';
 import { defineCommands } from '../../../src/cli/command-line.ts';
-import { KNOWN_VARIABLES } from '../../../src/config.ts';
+import { KNOWN_VARIABLES } from '../../../src/common/config.ts';
 import { type Page, parsePage } from '../../support/markdown.ts';
 
 const ROOT = fileURLToPath(new URL('../../../', import.meta.url));

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { globSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { ALL_RULES } from '../../../src/replica/rules.ts';
+import { ALL_RULES } from '../../../src/consensus/replica/rules.ts';
 import { parsePage } from '../../support/markdown.ts';
 
 const read = (path: string): string => readFileSync(new URL(`../../../${path}`, import.meta.url), 'utf8');
@@ -16,7 +16,7 @@ test('the protocol page names every rule that a test can switch off', () => {
 });
 
 test('every function and rule that the protocol and its proofs name is in the code', () => {
-  const sources = globSync('src/{replica,log,logger}/**/*.ts').map(read).join('\n');
+  const sources = globSync('src/{consensus/replica,storage/log,logger}/**/*.ts').map(read).join('\n');
   const words = new Set(sources.match(/\w+/g));
   const missing: string[] = [];
   for (const name of ['protocol', 'proofs'])

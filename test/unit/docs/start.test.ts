@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { defineFlags } from '../../../src/stack/flags.ts';
+import { defineFlags } from '../../../src/tools/local-cluster/flags.ts';
 
 const read = (path: string): string => readFileSync(new URL(`../../../${path}`, import.meta.url), 'utf8');
 const page = read('docs/reference/start.md');
@@ -18,7 +18,7 @@ test('the help of npm start describes every flag, including those that its page 
 });
 
 test('the page of npm start describes every event, and no others', () => {
-  const declared = read('src/stack/events.ts')
+  const declared = read('src/tools/local-cluster/events.ts')
     .split('\n')
     .filter((line) => line.includes('readonly event: '))
     .flatMap((line) => [...(/readonly event: ([^;]+)/.exec(line)?.[1] ?? '').matchAll(/'(\w+)'/g)])

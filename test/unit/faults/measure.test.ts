@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { AppendCall } from '../../../src/verify/index.ts';
+import type { AppendCall } from '../../../src/tools/verify/index.ts';
 import { appendsIn, longestGap, measure } from '../../faults/measure.ts';
 
 let calls = 0;

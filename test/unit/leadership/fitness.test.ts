@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { watchFitness } from '../../../src/leadership/fitness.ts';
-import type { Role } from '../../../src/service/replicated-log.ts';
+import type { Role } from '../../../src/storage/operations/replicated-log.ts';
 
 const LEADER: Role = { kind: 'leader', epoch: 1 };
 const FOLLOWER: Role = { kind: 'follower', epoch: 2, leader: null };

@@ -3,9 +3,9 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { encodeBatch, stampBatch } from '../../../src/batch/index.ts';
+import { encodeBatch, stampBatch } from '../../../src/common/batch/index.ts';
 import { type Leadership, LeadershipHistory } from '../../../src/leadership/history.ts';
-import type { EpochEntry } from '../../../src/log/index.ts';
+import type { EpochEntry } from '../../../src/storage/log/index.ts';
 
 /** A log of one record per offset from `first` on, whose epoch is that of the last epoch entry at or below. */
 function made(epochs: readonly EpochEntry[], { first = 0, end = 0, directory = '/nowhere' } = {}) {

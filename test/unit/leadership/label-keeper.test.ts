@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { ApiClient } from '../../../src/kubernetes/client.ts';
+import { ApiClient } from '../../../src/common/kubernetes/client.ts';
 // The client loads this on its first call, which on a busy machine takes longer than `start` waits.
-import '../../../src/kubernetes/client-node.ts';
+import '../../../src/common/kubernetes/client-node.ts';
 import { PodLabelKeeper } from '../../../src/leadership/label-keeper.ts';
 import { type KubeApiDouble, kubeApi, NAMESPACE, SELECTOR } from '../../support/kube-api.ts';
 import { until } from '../../support/until.ts';

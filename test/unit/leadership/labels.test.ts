@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import { type Pod, type PodPatch, parseEpoch, patchRequest } from '../../../src/kubernetes/pods.ts';
+import { type Pod, type PodPatch, parseEpoch, patchRequest } from '../../../src/common/kubernetes/pods.ts';
 import { compare, keepsLabel, NEVER_LED, type WantedRole } from '../../../src/leadership/labels.ts';
 import { PodStore } from '../../support/pod-store.ts';
 import { SEED } from '../../support/random.ts';

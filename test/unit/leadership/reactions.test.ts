@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import pino from 'pino';
-import { ConsulError } from '../../../src/consul/index.ts';
+import { START_GRACE_MS, StartGrace } from '../../../src/common/lib/start-grace.ts';
+import { ConsulError } from '../../../src/consensus/consul/index.ts';
 import { MemberWatch } from '../../../src/leadership/member-watch.ts';
 import {
   reactToRole,
@@ -9,7 +10,6 @@ import {
   reportElection,
   reportMembers,
 } from '../../../src/leadership/reactions.ts';
-import { START_GRACE_MS, StartGrace } from '../../../src/lib/start-grace.ts';
 
 function parts() {
   const calls: string[] = [];

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { MemberStatus } from '../../../src/contract/index.ts';
+import type { MemberStatus } from '../../../src/common/contract/index.ts';
 import { LeadershipHistory } from '../../../src/leadership/history.ts';
 import { Reports } from '../../../src/leadership/reports.ts';
-import type { Role } from '../../../src/service/replicated-log.ts';
+import type { Role } from '../../../src/storage/operations/replicated-log.ts';
 
 const memberOf = (id: string, more: Partial<MemberStatus> = {}): MemberStatus => ({
   id,

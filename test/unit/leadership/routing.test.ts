@@ -2,12 +2,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
-import { ApiServerError } from '../../../src/kubernetes/client.ts';
+import { ApiServerError } from '../../../src/common/kubernetes/client.ts';
+import { realClock } from '../../../src/common/lib/clock.ts';
 import { RouteHandover } from '../../../src/leadership/route-handover.ts';
 import { isRouteReport } from '../../../src/leadership/route-report.ts';
 import { watchRoute } from '../../../src/leadership/route-watch.ts';
 import { Routing } from '../../../src/leadership/routing.ts';
-import { realClock } from '../../../src/lib/clock.ts';
 import { routeCheck } from '../../../src/logger/health/checks.ts';
 
 const reportOf = (logger: string, more = {}) => ({

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { Effect, Event, ReplicaRole } from '../../../src/consensus/replica/index.ts';
 import {
   ElectionStopwatch,
   type ElectionTimes,
   type LeadershipBegun,
 } from '../../../src/leadership/stopwatch.ts';
-import type { Effect, Event, ReplicaRole } from '../../../src/replica/index.ts';
 
 const member = (id: string) => ({ id, uid: `uid-${id}`, peer: `${id}:1` });
 const [self, former, third] = [member('a'), member('b'), member('c')] as const;

@@ -1,7 +1,7 @@
 // What the status calls open, and what the leader may print.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { loggerSettings, readConfig } from '../../../src/config.ts';
+import { loggerSettings, readConfig } from '../../../src/common/config.ts';
 import { mayPrint, openingsOf } from '../../../src/logger/access.ts';
 
 const IN_A_POD = { DLOG_ID: 'logger-0', DLOG_API_HOST: '0.0.0.0', DLOG_KAFKA_PORT: '9092' };

@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { pino } from 'pino';
-import { recordsOf } from '../../../src/batch/index.ts';
+import { recordsOf } from '../../../src/common/batch/index.ts';
 import { auditOf } from '../../../src/logger/audit.ts';
-import { keepTopics } from '../../../src/service/index.ts';
+import { keepTopics } from '../../../src/storage/operations/index.ts';
 import { loneLogger } from '../../support/test-logger.ts';
 
 const ANN = { name: 'ann' };

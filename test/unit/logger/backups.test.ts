@@ -1,9 +1,9 @@
 // Backups on demand, on a real log and a bucket in memory. test/integration/bucket/restore.test.ts has whole clusters.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import * as code from '../../../src/bucket/index.ts';
-import { LoggerError } from '../../../src/errors.ts';
+import { LoggerError } from '../../../src/common/errors.ts';
 import { Backups } from '../../../src/logger/backups.ts';
+import * as code from '../../../src/storage/bucket/index.ts';
 import { leaderIn, URL } from '../../support/bucket-leader.ts';
 import { eventually } from '../../support/eventually.ts';
 import { MemoryBucket } from '../../support/memory-bucket.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { encodeBatch } from '../../../src/batch/index.ts';
-import { Cleaner, DEFAULT_SIZES } from '../../../src/cleaner/index.ts';
+import { encodeBatch } from '../../../src/common/batch/index.ts';
+import { Cleaner, DEFAULT_SIZES } from '../../../src/storage/cleaner/index.ts';
 import { cleanedLog } from '../../support/cleaned-log.ts';
 import { eraserFor } from '../../support/erasure.ts';
 

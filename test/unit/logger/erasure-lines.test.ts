@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { mkdirSync, mkdtempDisposableSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { test } from 'node:test';
-import { encodeBatch, recordsOf } from '../../../src/batch/index.ts';
-import { ErasureStart } from '../../../src/cleaner/erasure.ts';
-import { Packer } from '../../../src/cleaner/packer.ts';
-import { DEFAULT_SIZES, partitionsOf } from '../../../src/cleaner/parts.ts';
+import { encodeBatch, recordsOf } from '../../../src/common/batch/index.ts';
+import { ErasureStart } from '../../../src/storage/cleaner/erasure.ts';
+import { Packer } from '../../../src/storage/cleaner/packer.ts';
+import { DEFAULT_SIZES, partitionsOf } from '../../../src/storage/cleaner/parts.ts';
 import {
   DEFAULT_PLACE,
   decodeOffsets,
@@ -16,7 +16,7 @@ import {
   noteErasure,
   rewrittenBy,
   spansOf,
-} from '../../../src/log/index.ts';
+} from '../../../src/storage/log/index.ts';
 import { cleanedLog } from '../../support/cleaned-log.ts';
 import { create, eraserFor, holds } from '../../support/erasure.ts';
 import { nextBatch, readAll } from '../../support/log-fixture.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { DEFAULT_PLACE, erasureIn, noteErasure, topicsIn } from '../../../src/log/index.ts';
+import { DEFAULT_PLACE, erasureIn, noteErasure, topicsIn } from '../../../src/storage/log/index.ts';
 import { cleanedLog } from '../../support/cleaned-log.ts';
 import { create, eraserFor, keyedBatch } from '../../support/erasure.ts';
 import { nextBatch } from '../../support/log-fixture.ts';

@@ -9,9 +9,9 @@ import {
   erasureIn,
   noteErasure,
   settingsOf,
-} from '../../../src/log/index.ts';
-import { withOwner } from '../../../src/service/ownership.ts';
-import { infoOf } from '../../../src/service/topics.ts';
+} from '../../../src/storage/log/index.ts';
+import { withOwner } from '../../../src/storage/operations/ownership.ts';
+import { infoOf } from '../../../src/storage/operations/topics.ts';
 import { cleanedLog } from '../../support/cleaned-log.ts';
 import { eraserFor, keyedBatch } from '../../support/erasure.ts';
 

@@ -1,8 +1,8 @@
 // Tests which states raise a warning, and how often a warning is logged and becomes an Event.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { objectOf } from '../../../src/kubernetes/events.ts';
-import { START_GRACE_MS, StartGrace } from '../../../src/lib/start-grace.ts';
+import { objectOf } from '../../../src/common/kubernetes/events.ts';
+import { START_GRACE_MS, StartGrace } from '../../../src/common/lib/start-grace.ts';
 import { clusterChecks, keptCheck, mayBeNew, volumeChecks } from '../../../src/logger/health/checks.ts';
 import { HealthWatch } from '../../../src/logger/health/watch.ts';
 

@@ -1,7 +1,7 @@
 // The addresses that a logger advertises to Kafka's clients. A wrong one lets clients connect and fail later.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { loggerSettings, readConfig } from '../../../src/config.ts';
+import { loggerSettings, readConfig } from '../../../src/common/config.ts';
 import { kafkaAddressesOf, kafkaProblems, kafkaWarnings, peersOf } from '../../../src/logger/kafka.ts';
 
 const addresses = (environment: Record<string, string>, peer = 'logger-2.logs:9090') =>

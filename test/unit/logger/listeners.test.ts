@@ -1,8 +1,8 @@
 // Where a logger listens, and when it checks host names. '' stands for all addresses.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { loggerSettings, readConfig } from '../../../src/config.ts';
-import { loopback } from '../../../src/lib/addresses.ts';
+import { loggerSettings, readConfig } from '../../../src/common/config.ts';
+import { loopback } from '../../../src/common/lib/addresses.ts';
 import { checksHostNames, withListenHosts } from '../../../src/logger/listeners.ts';
 
 const LOCAL = loopback();

@@ -5,8 +5,8 @@ import { it } from 'node:test';
 import { fileURLToPath } from 'node:url';
 
 const START = fileURLToPath(new URL('../../../src/logger/start.ts', import.meta.url));
-const API = fileURLToPath(new URL('../../../src/api/index.ts', import.meta.url));
-const BUDGET = fileURLToPath(new URL('../../../src/memory/memory-budget.ts', import.meta.url));
+const API = fileURLToPath(new URL('../../../src/interfaces/http/index.ts', import.meta.url));
+const BUDGET = fileURLToPath(new URL('../../../src/common/memory/memory-budget.ts', import.meta.url));
 const LISTED = `
   import { createRequire } from 'node:module';
   await import(${JSON.stringify(START)});

@@ -1,9 +1,9 @@
 // The warning of a cluster that waits for a choice: when it appears, and which commands it gives.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import * as code from '../../../src/bucket/index.ts';
 import { choiceCheck } from '../../../src/logger/restore-choice.ts';
-import { Story } from '../replica/story.ts';
+import * as code from '../../../src/storage/bucket/index.ts';
+import { Story } from '../consensus/replica/story.ts';
 
 const URL = 's3://logs/a';
 const ALL = ['a', 'b', 'c'];

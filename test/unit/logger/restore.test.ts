@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
-import * as code from '../../../src/bucket/index.ts';
-import { unavailable } from '../../../src/bucket/store.ts';
-import { loggerSettings } from '../../../src/config.ts';
+import { loggerSettings } from '../../../src/common/config.ts';
 import { followBackup } from '../../../src/logger/restore.ts';
+import * as code from '../../../src/storage/bucket/index.ts';
+import { unavailable } from '../../../src/storage/bucket/store.ts';
 import { leaderIn, URL } from '../../support/bucket-leader.ts';
 import { MemoryBucket } from '../../support/memory-bucket.ts';
 

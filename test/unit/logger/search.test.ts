@@ -5,10 +5,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { pino } from 'pino';
-import { createInstruments } from '../../../src/lib/metrics.ts';
-import { RESERVE_BYTES } from '../../../src/limits.ts';
+import { createInstruments } from '../../../src/common/lib/metrics.ts';
+import { RESERVE_BYTES } from '../../../src/common/limits.ts';
 import { indexCheck, startSearches } from '../../../src/logger/search.ts';
-import { Calls } from '../../../src/search/protocol/calls.ts';
+import { Calls } from '../../../src/pod-logs/search/protocol/calls.ts';
 import { TestLogger } from '../../support/test-logger.ts';
 import { until } from '../../support/until.ts';
 

@@ -1,8 +1,8 @@
 // What a stopping leader waits for. test/faults/nemesis/drains.ts shows the outcome on Kubernetes.
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { ApiServerError } from '../../../src/kubernetes/index.ts';
-import { realClock } from '../../../src/lib/clock.ts';
+import { ApiServerError } from '../../../src/common/kubernetes/index.ts';
+import { realClock } from '../../../src/common/lib/clock.ts';
 import { prepareShutdown } from '../../../src/logger/shutdown.ts';
 
 /** The leader `a` with its follower `b`. `onRead` gets the number of each read of the pods, and may change them. */

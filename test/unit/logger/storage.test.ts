@@ -1,11 +1,11 @@
 // Every job that deletes goes by the settings of a majority of the members, and not by those of its own logger.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { encodeBatch } from '../../../src/batch/index.ts';
-import { realClock } from '../../../src/lib/clock.ts';
-import { NO_SETTINGS } from '../../../src/log/index.ts';
+import { encodeBatch } from '../../../src/common/batch/index.ts';
+import { realClock } from '../../../src/common/lib/clock.ts';
 import { keepSettingsOf, MemberProfiles } from '../../../src/logger/agreements/member-settings.ts';
 import { Storage } from '../../../src/logger/storage.ts';
+import { NO_SETTINGS } from '../../../src/storage/log/index.ts';
 import { leaderIn } from '../../support/bucket-leader.ts';
 import { MemoryBucket } from '../../support/memory-bucket.ts';
 

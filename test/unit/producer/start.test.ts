@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { ConfigError } from '../../../src/config.ts';
+import { ConfigError } from '../../../src/common/config.ts';
 import { startProducer } from '../../../src/producer/start.ts';
 
 test('a missing token file is a configuration error that names the variable', async () => {

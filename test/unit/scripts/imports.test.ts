@@ -30,8 +30,8 @@ test('inside the log, refuses an import of an earlier row', () => {
   assert.deepEqual(
     problems({ 'log/tables/a.ts': ['log/disk/b.ts', 'log/types.ts', 'log/segments/c.ts', 'log/reset.ts'] }),
     [
-      'log/tables/a.ts imports log/segments/c.ts, which is in an earlier row of src/log',
-      'log/tables/a.ts imports log/reset.ts, which is in an earlier row of src/log',
+      'log/tables/a.ts imports log/segments/c.ts, which is in an earlier row of src/storage/log',
+      'log/tables/a.ts imports log/reset.ts, which is in an earlier row of src/storage/log',
     ],
   );
 });
@@ -43,7 +43,7 @@ test('inside search, refuses an import of an earlier row, and of the service out
       'search/host/d.ts': ['service/index.ts'],
     }),
     [
-      'search/blocks/a.ts imports search/scan/c.ts, which is in an earlier row of src/search',
+      'search/blocks/a.ts imports search/scan/c.ts, which is in an earlier row of src/pod-logs/search',
       'search/blocks/a.ts imports service/index.ts, but only search/host knows the service',
     ],
   );

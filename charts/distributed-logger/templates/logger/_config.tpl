@@ -195,7 +195,7 @@ Takes (list $ "namespace, or a variable for it"). */}}
 {{- join "," $terms -}}
 {{- end -}}
 
-{{/* A warning if the retention does not fit the volume, otherwise nothing; by the rules of src/limits.ts. */}}
+{{/* A warning if the retention does not fit the volume, otherwise nothing; by the rules of src/common/limits.ts. */}}
 {{- define "distributed-logger.retentionWarning" -}}
 {{- $retention := include "distributed-logger.number" (list . "logger.retentionBytes") | float64 -}}
 {{- $segment := min 134217728 (divf $retention 4 | int64) -}}

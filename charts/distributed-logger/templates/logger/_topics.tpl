@@ -72,7 +72,7 @@ of logger.retentionBytes: with the collector's two fifths, that stays below the 
 {{- (and .Values.kafka.enabled .Values.kafka.topic) | default (include "distributed-logger.cluster" .) -}}
 {{- end -}}
 
-{{/* Fails for topics that the loggers would reject, where the schema cannot tell, and for a likely slip in a retention. The numbers are those of src/log. */}}
+{{/* Fails for topics that the loggers would reject, where the schema cannot tell, and for a likely slip in a retention. The numbers are those of src/storage/log. */}}
 {{- define "distributed-logger.checkTopics" -}}
 {{- $names := dict -}}
 {{- $partitions := 0 -}}

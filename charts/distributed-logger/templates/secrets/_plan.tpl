@@ -13,7 +13,7 @@ tool. The templates see only their names.
 distributed-logger/generated-for: {{ include "distributed-logger.fullname" . }}
 {{- end -}}
 
-{{/* Names a generated Secret in each value that names none, and lists these Secrets in .generatedSecrets for src/secrets. Kubernetes
+{{/* Names a generated Secret in each value that names none, and lists these Secrets in .generatedSecrets for src/tools/secrets. Kubernetes
 replaces $(POD_NAMESPACE) in the Job's arguments. */}}
 {{- define "distributed-logger.planSecrets" -}}
 {{- $values := .Values -}}

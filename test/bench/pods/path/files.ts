@@ -1,7 +1,7 @@
 // The log files that both products read, in the layout of /var/log/pods.
 import { appendFileSync, cpSync, globSync, mkdirSync, readFileSync, truncateSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { type Names, namesOf } from '../../../../src/collector/source.ts';
+import { type Names, namesOf } from '../../../../src/pod-logs/collector/source.ts';
 import { sum } from '../../search/work.ts';
 import { type Line, type TextOptions, Workload } from '../workload.ts';
 

@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
-import { guardChild } from '../../../../src/stack/child.ts';
+import { guardChild } from '../../../../src/tools/local-cluster/child.ts';
 import type { LogFile } from './files.ts';
 
 interface Place {

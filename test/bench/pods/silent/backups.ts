@@ -1,5 +1,5 @@
 // What the keys in a bucket show about the backups. Each attempt has its own stamp, with the leader's epoch and its count of attempts.
-import { stampOf } from '../../../../src/bucket/keys.ts';
+import { stampOf } from '../../../../src/storage/bucket/keys.ts';
 
 const isBackup = (key: string): boolean => key.includes('/backups/');
 

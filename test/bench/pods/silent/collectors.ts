@@ -1,7 +1,7 @@
 // What the nodes' collectors send: a few lines of each preview, days ago, and then 10 GB a day of the living namespaces, in real time.
 import { setTimeout as sleep } from 'node:timers/promises';
-import { PARTITIONS_MAX } from '../../../../src/limits.ts';
-import { SPARE_PARTITIONS } from '../../../../src/service/routing.ts';
+import { PARTITIONS_MAX } from '../../../../src/common/limits.ts';
+import { SPARE_PARTITIONS } from '../../../../src/storage/operations/routing.ts';
 import { eventually } from '../../../support/eventually.ts';
 import { requestOf } from '../requests.ts';
 import { BY_NAMESPACE } from '../store.ts';

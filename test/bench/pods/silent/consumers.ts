@@ -1,7 +1,7 @@
 // Real consumers of `pods.*`, each in its own group.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { buildJava, findJava, findPython, kafkaForPython } from '../../../../scripts/tools/index.ts';
-import { Child } from '../../../../src/stack/child.ts';
+import { Child } from '../../../../src/tools/local-cluster/child.ts';
 import { sourceOf } from '../../../kafka/programs.ts';
 import { JVM_OPTIONS } from '../../../kafka/tool.ts';
 import { threadsMs } from '../../usage.ts';

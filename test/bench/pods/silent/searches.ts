@@ -1,7 +1,7 @@
 // Five people search on two loggers. The timed searches go to the third, so that its processor time includes no other search.
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { messageOf } from '../../../../src/errors.ts';
+import { messageOf } from '../../../../src/common/errors.ts';
 import type { LoggerProcess } from '../../../support/logger-process.ts';
 import type { RbacDouble } from '../../../support/rbac.ts';
 import { linesOf } from '../../search/work.ts';

@@ -3,7 +3,7 @@
 // A step that fails costs only its own figures.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Producer } from '../../../../src/client/index.ts';
-import { messageOf } from '../../../../src/errors.ts';
+import { messageOf } from '../../../../src/common/errors.ts';
 import { eventually } from '../../../support/eventually.ts';
 import type { LoggerProcess } from '../../../support/logger-process.ts';
 import { S3Server } from '../../../support/s3-server.ts';

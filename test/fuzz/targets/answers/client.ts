@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import * as fc from 'fast-check';
 import { ClientError, LogClient, Producer } from '../../../../src/client/index.ts';
-import { ERRORS } from '../../../../src/errors.ts';
+import { ERRORS } from '../../../../src/common/errors.ts';
 import { type Rig, target } from '../../target.ts';
 import { type Answer, Liar, type Lie, type Question } from './liar.ts';
 import { lies } from './lies.ts';

@@ -2,14 +2,14 @@
 // right shape or one of the election's errors.
 import assert from 'node:assert/strict';
 import * as fc from 'fast-check';
-import { ConsulCatalogEntry } from '../../../../src/consul/catalog-entry.ts';
-import { createConsulClient } from '../../../../src/consul/consul-client.ts';
-import { ConsulError, IdentityTaken, RegisterMalformed } from '../../../../src/consul/errors.ts';
-import { nodeEntry } from '../../../../src/consul/identity.ts';
-import { NodeClaim } from '../../../../src/consul/node-claim.ts';
-import { ConsulRegister } from '../../../../src/consul/register.ts';
-import { ConsulSessions } from '../../../../src/consul/sessions.ts';
-import type { RegisterSnapshot } from '../../../../src/consul/types.ts';
+import { ConsulCatalogEntry } from '../../../../src/consensus/consul/catalog-entry.ts';
+import { createConsulClient } from '../../../../src/consensus/consul/consul-client.ts';
+import { ConsulError, IdentityTaken, RegisterMalformed } from '../../../../src/consensus/consul/errors.ts';
+import { nodeEntry } from '../../../../src/consensus/consul/identity.ts';
+import { NodeClaim } from '../../../../src/consensus/consul/node-claim.ts';
+import { ConsulRegister } from '../../../../src/consensus/consul/register.ts';
+import { ConsulSessions } from '../../../../src/consensus/consul/sessions.ts';
+import type { RegisterSnapshot } from '../../../../src/consensus/consul/types.ts';
 import { type Rig, target } from '../../target.ts';
 import { type Answer, Liar, type Lie, type Question } from './liar.ts';
 import { lies } from './lies.ts';

@@ -1,8 +1,13 @@
 // Valid data directories, made by the log itself, and what is known about each: the bytes of every batch by offset, the
 // epoch entries, and the recovery mark.
 
-import { readHeader } from '../../../../src/batch/index.ts';
-import { type EpochEntry, FORMAT, INTERNAL_TOPIC, type OpenedLog } from '../../../../src/log/index.ts';
+import { readHeader } from '../../../../src/common/batch/index.ts';
+import {
+  type EpochEntry,
+  FORMAT,
+  INTERNAL_TOPIC,
+  type OpenedLog,
+} from '../../../../src/storage/log/index.ts';
 import { appendMany, freshLog, nextBatch, PROMISE } from '../../../support/log-fixture.ts';
 import type { MemoryDisk } from '../../../support/memory-disk.ts';
 

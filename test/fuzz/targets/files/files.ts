@@ -7,15 +7,15 @@ import { chmod, mkdir, mkdtemp, rm, truncate, writeFile } from 'node:fs/promises
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import * as fc from 'fast-check';
-import { batchesOf } from '../../../../src/batch/index.ts';
-import { LoggerError } from '../../../../src/errors.ts';
+import { batchesOf } from '../../../../src/common/batch/index.ts';
+import { LoggerError } from '../../../../src/common/errors.ts';
 import {
   type DurableLog,
   NodeDisk,
   type OpenedLog,
   openLog,
   UnknownFormatError,
-} from '../../../../src/log/index.ts';
+} from '../../../../src/storage/log/index.ts';
 import { neverRoom, nextBatch } from '../../../support/log-fixture.ts';
 import { type Rig, target } from '../../target.ts';
 import {

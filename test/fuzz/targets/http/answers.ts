@@ -1,7 +1,7 @@
 // Parses the bytes received on a connection as HTTP/1.1 responses (RFC 9112) and checks them: each error
 // response must be a complete problem document with one of our codes.
 import assert from 'node:assert/strict';
-import { ERRORS, type ErrorCode } from '../../../../src/errors.ts';
+import { ERRORS, type ErrorCode } from '../../../../src/common/errors.ts';
 
 export interface HttpAnswer {
   readonly status: number;

@@ -1,9 +1,9 @@
 // A conversation as a list of frames, and its damage: changed bytes, forged headers and payloads with valid
 // CRCs, and frames that are dropped, repeated, swapped or inserted.
 import * as fc from 'fast-check';
-import { encodeFrame } from '../../../../src/peers/frames.ts';
-import { encodeMessage } from '../../../../src/peers/messages.ts';
-import { EXAMPLES } from '../../../unit/peers/examples.ts';
+import { encodeFrame } from '../../../../src/consensus/peers/frames.ts';
+import { encodeMessage } from '../../../../src/consensus/peers/messages.ts';
+import { EXAMPLES } from '../../../unit/consensus/peers/examples.ts';
 import {
   type ByteDamage,
   byteDamage,

@@ -10,10 +10,10 @@ import {
   encodeBatch,
   readHeader,
   stampBatch,
-} from '../../../../src/batch/index.ts';
-import { realClock } from '../../../../src/lib/clock.ts';
-import type { OpenedLog } from '../../../../src/log/index.ts';
+} from '../../../../src/common/batch/index.ts';
+import { realClock } from '../../../../src/common/lib/clock.ts';
 import { ReplicationDriver } from '../../../../src/logger/driver/index.ts';
+import type { OpenedLog } from '../../../../src/storage/log/index.ts';
 import { freshLog, neverRoom, openOn, readAll } from '../../../support/log-fixture.ts';
 import { MemoryDisk } from '../../../support/memory-disk.ts';
 import { until } from '../../../support/until.ts';

@@ -3,9 +3,9 @@
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { FrameReader, MalformedFrame } from '../../../../src/peers/frames.ts';
-import { type Hello, MAGIC, VERSION } from '../../../../src/peers/handshake.ts';
-import { PROFILE } from '../../../unit/peers/nodes.ts';
+import { FrameReader, MalformedFrame } from '../../../../src/consensus/peers/frames.ts';
+import { type Hello, MAGIC, VERSION } from '../../../../src/consensus/peers/handshake.ts';
+import { PROFILE } from '../../../unit/consensus/peers/nodes.ts';
 import type { Part } from './frames.ts';
 
 /** After this time, assume that no response will come or that the next step does not need it. */

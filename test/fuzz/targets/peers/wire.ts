@@ -1,10 +1,14 @@
 // A real transport on real sockets that different cases can share, because starting its listener and the
 // heartbeat thread takes more time than everything else.
 
-import { createTransport, type TlsMaterial, type WireTransport } from '../../../../src/peers/index.ts';
-import type { Transport, TransportHandlers } from '../../../../src/peers/types.ts';
+import {
+  createTransport,
+  type TlsMaterial,
+  type WireTransport,
+} from '../../../../src/consensus/peers/index.ts';
+import type { Transport, TransportHandlers } from '../../../../src/consensus/peers/types.ts';
 import { until } from '../../../support/until.ts';
-import { PROFILE } from '../../../unit/peers/nodes.ts';
+import { PROFILE } from '../../../unit/consensus/peers/nodes.ts';
 
 export const SELF = { id: 'logger-0', uid: 'uid-0' };
 

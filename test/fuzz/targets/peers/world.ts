@@ -5,7 +5,7 @@ import type {
   Sessions,
   WatchHandlers,
   WriteOutcome,
-} from '../../../../src/consul/types.ts';
+} from '../../../../src/consensus/consul/types.ts';
 
 /**
  * Responds in a later turn of the event loop, like a network. Otherwise a caller that retries immediately

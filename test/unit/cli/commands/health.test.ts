@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { problemsIn as problemsWithPages, summaryOf } from '../../../../src/cli/commands/health.ts';
-import type { Status } from '../../../../src/contract/index.ts';
+import type { Status } from '../../../../src/common/contract/index.ts';
 import { TestLogger } from '../../../support/test-logger.ts';
 
 const problemsIn = (statuses) => problemsWithPages(statuses).map(({ message }) => message);

@@ -4,7 +4,7 @@ import { after, before, describe, it, test } from 'node:test';
 import * as fc from 'fast-check';
 import { parseArguments } from '../../../../src/cli/arguments.ts';
 import { labelTermsOf } from '../../../../src/cli/commands/pod-query.ts';
-import { parseQuery } from '../../../../src/search/query/syntax.ts';
+import { parseQuery } from '../../../../src/pod-logs/search/query/syntax.ts';
 import { until } from '../../../support/api.ts';
 import { runInProcess } from '../../../support/cli-in-process.ts';
 import {

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parseArguments } from '../../../../src/cli/arguments.ts';
-import { viewIn } from '../../../../src/page/view.ts';
+import { viewIn } from '../../../../src/interfaces/web/view.ts';
 import { send, startApi } from '../../../support/api.ts';
 import { runInProcess } from '../../../support/cli-in-process.ts';
 import { eventually } from '../../../support/eventually.ts';

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { TOOLS } from '../../../../src/cli/mcp/tools.ts';
 import { LogClient } from '../../../../src/client/index.ts';
-import { takeLines } from '../../../../src/display/pod-lines.ts';
+import { takeLines } from '../../../../src/common/display/pod-lines.ts';
 import { runInProcess } from '../../../support/cli-in-process.ts';
 import { answer, ScriptedLogger } from '../../client/scripted-logger.ts';
 

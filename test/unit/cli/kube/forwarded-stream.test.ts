@@ -7,7 +7,7 @@ import type { Duplex } from 'node:stream';
 import { type TestContext, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ForwardRefused, forward } from '../../../../src/cli/kube/forwarded-stream.ts';
-import * as client from '../../../../src/kubernetes/client-node.ts';
+import * as client from '../../../../src/common/kubernetes/client-node.ts';
 import { KubeForwardDouble, NAMESPACE } from '../../../support/kube-forward.ts';
 import { until } from '../../../support/until.ts';
 

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { KubeLoggers } from '../../../../src/cli/kube/index.ts';
-import { Tokens } from '../../../../src/security/index.ts';
+import { Tokens } from '../../../../src/common/security/index.ts';
 import { startApi } from '../../../support/api.ts';
 import { runInProcess } from '../../../support/cli-in-process.ts';
 import { KubeForwardDouble } from '../../../support/kube-forward.ts';

@@ -1,7 +1,7 @@
 // `dlog --kube` with loggers whose tokens the chart generated.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Tokens } from '../../../../src/security/index.ts';
+import { Tokens } from '../../../../src/common/security/index.ts';
 import { startApi } from '../../../support/api.ts';
 import { failure } from '../../../support/api-server.ts';
 import { runInProcess } from '../../../support/cli-in-process.ts';

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Topic } from '../../../../src/log/index.ts';
 import { DefaultTopic } from '../../../../src/logger/agreements/default-topic.ts';
 import type { Notes } from '../../../../src/logger/agreements/peer-notes.ts';
+import type { Topic } from '../../../../src/storage/log/index.ts';
 import { settle } from '../../../support/log-fixture.ts';
 
 const MEMBERS = ['a', 'b', 'c'];

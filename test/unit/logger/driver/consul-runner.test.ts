@@ -1,9 +1,9 @@
 // A call to Consul that keeps failing must be logged once, until it works again.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Register, Session, Sessions } from '../../../../src/consul/types.ts';
+import type { Register, Session, Sessions } from '../../../../src/consensus/consul/types.ts';
+import type { Event } from '../../../../src/consensus/replica/index.ts';
 import { ConsulRunner } from '../../../../src/logger/driver/consul-runner.ts';
-import type { Event } from '../../../../src/replica/index.ts';
 import { until } from '../../../support/until.ts';
 
 test('a failure to open a session is reported once, and again only after a success', async () => {

@@ -1,10 +1,10 @@
 // How often the core gets a tick: rarely while no timer is due soon, and often again from the event that ends this.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { RegisterSnapshot } from '../../../../src/consul/types.ts';
+import type { RegisterSnapshot } from '../../../../src/consensus/consul/types.ts';
+import type { TransportHandlers } from '../../../../src/consensus/peers/types.ts';
 import type { DriverOptions } from '../../../../src/logger/driver/dependencies.ts';
 import { CALM_TICK_MS, ReplicationDriver, TICK_MS } from '../../../../src/logger/driver/driver.ts';
-import type { TransportHandlers } from '../../../../src/peers/types.ts';
 import { freshLog } from '../../../support/log-fixture.ts';
 
 const LEADER = { id: 'b', uid: 'b1', peer: 'b:1' };

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { realClock } from '../../../../src/lib/clock.ts';
-import { INTERNAL_TOPIC, type Log } from '../../../../src/log/index.ts';
+import { realClock } from '../../../../src/common/lib/clock.ts';
 import { LogRunner } from '../../../../src/logger/driver/log-runner.ts';
+import { INTERNAL_TOPIC, type Log } from '../../../../src/storage/log/index.ts';
 import { withAttributes } from '../../../support/kafka-batches.ts';
 import { freshLog, nextBatch } from '../../../support/log-fixture.ts';
 

@@ -2,10 +2,10 @@
 // logger must continue. Found by `npm run fuzz -- --target peers`.
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import { stampBatch } from '../../../../src/batch/index.ts';
-import { realClock } from '../../../../src/lib/clock.ts';
+import { stampBatch } from '../../../../src/common/batch/index.ts';
+import { realClock } from '../../../../src/common/lib/clock.ts';
+import type { Event } from '../../../../src/consensus/replica/index.ts';
 import { LogRunner } from '../../../../src/logger/driver/log-runner.ts';
-import type { Event } from '../../../../src/replica/index.ts';
 import { appendMany, freshLog, nextBatch } from '../../../support/log-fixture.ts';
 import { until } from '../../../support/until.ts';
 

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import * as fc from 'fast-check';
-import { realClock } from '../../../../src/lib/clock.ts';
+import { realClock } from '../../../../src/common/lib/clock.ts';
 import { ReplicationDriver } from '../../../../src/logger/driver/index.ts';
 import {
   CATCH_UP_RATE,
@@ -11,7 +11,7 @@ import {
   CLOCK_WRONG_MS,
   LogTime,
 } from '../../../../src/logger/driver/log-time.ts';
-import { Appends } from '../../../../src/service/appends.ts';
+import { Appends } from '../../../../src/storage/operations/appends.ts';
 import { lastingSessions, StandingRegister } from '../../../fuzz/targets/peers/world.ts';
 import { openOn } from '../../../support/log-fixture.ts';
 import { MemoryDisk } from '../../../support/memory-disk.ts';

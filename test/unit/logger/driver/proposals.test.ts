@@ -1,10 +1,10 @@
 // The leader's response to a batch whose sequence is not the next one.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { encodeBatch, type ProducerStamp } from '../../../../src/batch/index.ts';
-import { LoggerError } from '../../../../src/errors.ts';
-import type { Log, ProducerState } from '../../../../src/log/index.ts';
+import { encodeBatch, type ProducerStamp } from '../../../../src/common/batch/index.ts';
+import { LoggerError } from '../../../../src/common/errors.ts';
 import { Proposals } from '../../../../src/logger/driver/proposals.ts';
+import type { Log, ProducerState } from '../../../../src/storage/log/index.ts';
 
 const KNOWN: ProducerState = { id: 7n, epoch: 1, lastSequence: 41, lastOffset: 100 };
 

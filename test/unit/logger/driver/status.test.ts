@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { commitIsCurrent, memberStatus } from '../../../../src/logger/driver/status.ts';
-import { Story } from '../../replica/story.ts';
+import { Story } from '../../consensus/replica/story.ts';
 
 const leaderAt = (story: Story, id: string): string | undefined =>
   memberStatus(story.state(id), new Map()).find(({ role }) => role === 'leader')?.id;

@@ -2,11 +2,11 @@
 // after the last one), and whether a record waits for others in the same turn of the event loop.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { encodeBatch, stampBatch } from '../../../../src/batch/index.ts';
-import type { Log } from '../../../../src/log/index.ts';
+import { encodeBatch, stampBatch } from '../../../../src/common/batch/index.ts';
+import type { Transport } from '../../../../src/consensus/peers/types.ts';
+import type { Message, State } from '../../../../src/consensus/replica/index.ts';
 import { differenceFrom, Streams, sharedBatch } from '../../../../src/logger/driver/streams.ts';
-import type { Transport } from '../../../../src/peers/types.ts';
-import type { Message, State } from '../../../../src/replica/index.ts';
+import type { Log } from '../../../../src/storage/log/index.ts';
 import { appendMany, freshLog } from '../../../support/log-fixture.ts';
 
 /** A leader of epoch 1 with an in-memory log, and a clock that the test controls. */

@@ -1,7 +1,7 @@
 // When the leader calls a cluster blind, from the heartbeats that its API receives, and what the trouble list then says.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { WATCHER_HEARTBEAT, WATCHING } from '../../../../src/contract/collectors.ts';
+import { WATCHER_HEARTBEAT, WATCHING } from '../../../../src/common/contract/collectors.ts';
 import { Collectors } from '../../../../src/logger/health/collectors.ts';
 import { startStore } from '../../../support/alert-sender.ts';
 import { send } from '../../../support/api.ts';

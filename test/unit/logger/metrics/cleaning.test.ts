@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { createInstruments } from '../../../../src/lib/metrics.ts';
+import { createInstruments } from '../../../../src/common/lib/metrics.ts';
 import { budgetMetrics } from '../../../../src/logger/metrics/cleaning.ts';
 import { appendTo } from '../../../support/service.ts';
 import { TestLogger } from '../../../support/test-logger.ts';

@@ -1,7 +1,7 @@
 // The metrics as Prometheus scrapes them.
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import { createInstruments } from '../../../../src/lib/metrics.ts';
+import { createInstruments } from '../../../../src/common/lib/metrics.ts';
 import { createGauges, type GaugedParts } from '../../../../src/logger/metrics/gauges.ts';
 import { apiMetrics, createMetrics, wireMetrics } from '../../../../src/logger/metrics/metrics.ts';
 import { loneLogger } from '../../../support/test-logger.ts';

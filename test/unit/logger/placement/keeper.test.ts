@@ -3,7 +3,7 @@ import { mkdtempDisposable } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { test } from 'node:test';
 import { quorumText } from '../../../../src/cli/commands/health.ts';
-import { ApiServerError } from '../../../../src/kubernetes/index.ts';
+import { ApiServerError } from '../../../../src/common/kubernetes/index.ts';
 import { PeerNotes } from '../../../../src/logger/agreements/peer-notes.ts';
 import { placementCheck } from '../../../../src/logger/health/checks.ts';
 import { LOOK_EVERY_MS, PlacementKeeper } from '../../../../src/logger/placement/keeper.ts';

@@ -4,14 +4,14 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { stampBatch } from '../../../../src/batch/index.ts';
-import { LoggerError } from '../../../../src/errors.ts';
-import { segmentFile } from '../../../../src/log/disk/files.ts';
-import { encodeCommands, FORMAT } from '../../../../src/log/index.ts';
+import { stampBatch } from '../../../../src/common/batch/index.ts';
+import { LoggerError } from '../../../../src/common/errors.ts';
+import { CALL_SHAPES } from '../../../../src/consensus/peers/call-table.ts';
 import { copiesFrom, serveCopies } from '../../../../src/logger/scrub/copies.ts';
 import { loadProgress } from '../../../../src/logger/scrub/progress.ts';
 import { Scrubber } from '../../../../src/logger/scrub/scrubber.ts';
-import { CALL_SHAPES } from '../../../../src/peers/call-table.ts';
+import { segmentFile } from '../../../../src/storage/log/disk/files.ts';
+import { encodeCommands, FORMAT } from '../../../../src/storage/log/index.ts';
 import {
   DIRECTORY,
   endsBeforeStop,

@@ -5,8 +5,8 @@ import { text } from 'node:stream/consumers';
 import { describe, it } from 'node:test';
 import { WebSocket, WebSocketServer } from 'ws';
 import { createConsulProxy, createProxy } from '../../../../scripts/dev/proxy.ts';
-import { problemAnswer } from '../../../../src/api/problems.ts';
-import { LoggerError } from '../../../../src/errors.ts';
+import { LoggerError } from '../../../../src/common/errors.ts';
+import { problemAnswer } from '../../../../src/interfaces/http/problems.ts';
 
 async function listen(t, server): Promise<URL> {
   await once(server.listen(0, '127.0.0.1'), 'listening');

@@ -44,8 +44,11 @@ describe('the sources of skaffold dev', () => {
 
   it('need no restart for the web UI', (t) => {
     const directory = temporary(t);
-    const page = readFileSync('src/page/index.html', 'latin1');
-    write(directory, { 'page/index.html': page });
-    assert.deepEqual(write(directory, { 'page/index.html': `${page}<p>`, 'page/new.tsx': '' }), []);
+    const page = readFileSync('src/interfaces/web/index.html', 'latin1');
+    write(directory, { 'interfaces/web/index.html': page });
+    assert.deepEqual(
+      write(directory, { 'interfaces/web/index.html': `${page}<p>`, 'interfaces/web/new.tsx': '' }),
+      [],
+    );
   });
 });
