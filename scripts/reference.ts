@@ -19,7 +19,7 @@ import { createMetrics as createCollectorMetrics } from '../src/pod-logs/shippin
 import { createProducerMetrics } from '../src/producer/metrics.ts';
 import type { CleanerFigures } from '../src/storage/cleaner/index.ts';
 import { renderCli } from './cli-page.ts';
-import { withLayers } from './layers-table.ts';
+import { withParts } from './parts-table.ts';
 import { withTiers } from './tiers.ts';
 
 const cell = (text: string): string => text.replaceAll('|', '\\|').replaceAll('\n', ' ');
@@ -185,7 +185,7 @@ const withScenarios = (page: string): string =>
 
 export const PAGES = {
   'docs/internals/testing.md': () => withTiers(read('docs/internals/testing.md')),
-  'docs/internals/architecture.md': () => withLayers(read('docs/internals/architecture.md')),
+  'docs/internals/architecture.md': () => withParts(read('docs/internals/architecture.md')),
   'docs/internals/search.md': () => withScenarios(read('docs/internals/search.md')),
   'docs/reference/configuration.md': renderConfiguration,
   'docs/reference/metrics.md': renderMetrics,

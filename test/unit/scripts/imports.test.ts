@@ -5,63 +5,67 @@ import { importProblems, readImports } from '../../../scripts/imports.ts';
 
 const problems = (imports: Record<string, string[]>) => importProblems(new Map(Object.entries(imports)));
 
-test('allows the listed files of lower layers, and all of the same part', () => {
-  assert.deepEqual(problems({ 'api/app.ts': ['service/index.ts', 'errors.ts', 'api/bounds.ts'] }), []);
-});
+const OPERATIONS = 'storage/operations/index.ts';
 
-for (const [what, file, target] of [
-  ['a higher layer', 'log/reset.ts', 'service/index.ts'],
-  ['the other front door', 'kafka/server.ts', 'api/index.ts'],
-  ['scripts', 'stack/main.ts', '../scripts/build.ts'],
-  ['the server in the client', 'client/http.ts', 'service/index.ts'],
-  ['storage in the client', 'client/http.ts', 'log/index.ts'],
-] as const)
-  test(`refuses an import of ${what}`, () => {
-    assert.deepEqual(problems({ [file]: [target] }), [
-      `${file} imports ${target}, which is not in a lower layer`,
-    ]);
-  });
-
-test('refuses a file that its part does not offer', () => {
-  assert.match(problems({ 'api/app.ts': ['log/reset.ts'] }).join(), /log offers only: index\.ts/);
-});
-
-test('inside the log, refuses an import of an earlier row', () => {
-  assert.deepEqual(
-    problems({ 'log/tables/a.ts': ['log/disk/b.ts', 'log/types.ts', 'log/segments/c.ts', 'log/reset.ts'] }),
-    [
-      'log/tables/a.ts imports log/segments/c.ts, which is in an earlier row of src/storage/log',
-      'log/tables/a.ts imports log/reset.ts, which is in an earlier row of src/storage/log',
-    ],
-  );
-});
-
-test('inside search, refuses an import of an earlier row, and of the service outside host', () => {
+test('allows the listed files of lower rows and of later parts, and all of the same part', () => {
   assert.deepEqual(
     problems({
-      'search/blocks/a.ts': ['search/fields/b.ts', 'search/words.ts', 'search/scan/c.ts', 'service/index.ts'],
-      'search/host/d.ts': ['service/index.ts'],
+      'interfaces/http/app.ts': [OPERATIONS, 'common/errors.ts', 'interfaces/http/bounds.ts'],
+      'storage/cleaner/a.ts': ['storage/log/index.ts'],
+      'storage/log/tables/a.ts': ['storage/log/disk/b.ts', 'storage/log/types.ts'],
+      'pod-logs/search/blocks/a.ts': ['pod-logs/search/fields/b.ts', 'pod-logs/search/words.ts'],
+      'pod-logs/search/host/a.ts': [OPERATIONS],
+      'tools/verify/a.ts': ['tools/load/index.ts', 'client/index.ts'],
     }),
-    [
-      'search/blocks/a.ts imports search/scan/c.ts, which is in an earlier row of src/pod-logs/search',
-      'search/blocks/a.ts imports service/index.ts, but only search/host knows the service',
-    ],
+    [],
   );
 });
 
-test('refuses a part that is in no layer', () => {
-  assert.deepEqual(problems({ 'new/index.ts': [] }), ['new/index.ts is in no layer']);
+for (const [file, target, problem] of [
+  ['consensus/peers/a.ts', 'storage/log/index.ts', 'which is not in a lower row'],
+  ['storage/cleaner/a.ts', 'pod-logs/search/index.ts', 'which is not in a lower row'],
+  ['client/http.ts', OPERATIONS, 'which is not in a lower row'],
+  ['client/http.ts', 'storage/log/index.ts', 'which is not in a lower row'],
+  ['tools/local-cluster/main.ts', '../scripts/build.ts', 'which is not in a lower row'],
+  ['storage/log/reset.ts', OPERATIONS, 'which is an earlier part of its row'],
+  ['interfaces/kafka/server.ts', 'interfaces/http/index.ts', 'which is an earlier part of its row'],
+  ['interfaces/http/app.ts', 'interfaces/kafka/index.ts', 'but the interfaces share only the operations'],
+  ['tools/verify/a.ts', 'storage/log/index.ts', 'but it uses a logger only from outside'],
+  ['interfaces/web/a.ts', 'pod-logs/search/index.ts', 'but it uses a logger only from outside'],
+  ['client/http.ts', 'common/kubernetes/index.ts', 'but it runs in other programs'],
+  ['pod-logs/search/blocks/a.ts', OPERATIONS, 'but only search/host knows the operations'],
+  ['interfaces/http/app.ts', 'storage/log/reset.ts', 'but storage/log offers only: index.ts'],
+  ['logger/start.ts', 'cli/run.ts', 'but cli offers no file'],
+  [
+    'storage/log/tables/a.ts',
+    'storage/log/segments/c.ts',
+    'which is in an earlier folder of src/storage/log',
+  ],
+  ['storage/log/tables/a.ts', 'storage/log/reset.ts', 'which is in an earlier folder of src/storage/log'],
+  [
+    'pod-logs/search/blocks/a.ts',
+    'pod-logs/search/scan/c.ts',
+    'which is in an earlier folder of src/pod-logs/search',
+  ],
+])
+  test(`refuses that ${file} imports ${target}`, () => {
+    assert.deepEqual(problems({ [file]: [target] }), [`${file} imports ${target}, ${problem}`]);
+  });
+
+test('refuses a part that is in no row', () => {
+  for (const file of ['new/index.ts', 'storage/logs/index.ts', 'storage/index.ts'])
+    assert.deepEqual(problems({ [file]: [] }), [`${file} is in no row`]);
 });
 
 test('names the files of a circle', () => {
-  assert.deepEqual(problems({ 'lib/a.ts': ['lib/b.ts'], 'lib/b.ts': ['lib/a.ts'] }), [
-    'circle: lib/a.ts → lib/b.ts → lib/a.ts',
+  assert.deepEqual(problems({ 'cli/a.ts': ['cli/b.ts'], 'cli/b.ts': ['cli/a.ts'] }), [
+    'circle: cli/a.ts → cli/b.ts → cli/a.ts',
   ]);
 });
 
 test('reads static, dynamic and type imports', () => {
   const imports = readImports(fileURLToPath(new URL('../../../src', import.meta.url)));
-  assert.ok(imports.get('logger/main.ts')?.includes('engine.ts'));
+  assert.ok(imports.get('logger/main.ts')?.includes('common/engine.ts'));
   assert.ok(imports.get('logger/main.ts')?.includes('logger/start.ts'));
-  assert.ok(imports.get('batch/records.ts')?.includes('batch/types.ts'));
+  assert.ok(imports.get('common/batch/records.ts')?.includes('common/batch/types.ts'));
 });

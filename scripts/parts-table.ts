@@ -1,22 +1,23 @@
-// The table of layers in docs/internals/architecture.md, made from the rule that enforces them.
-import { LAYERS } from './imports.ts';
+// The table of parts in docs/internals/architecture.md, made from the rule that enforces them.
+import { basename } from 'node:path';
+import { ROWS } from './imports.ts';
 
 const JOBS: Readonly<Record<string, string>> = {
   cli: '`dlog`, with its MCP server',
-  stack: '`npm start`: Consul, loggers and a producer as local processes',
+  'local-cluster': '`npm start`: Consul, loggers and a producer as local processes',
   logger:
     'the server. `logger/start.ts` assembles it, and `logger/driver/` carries out the effects of `replica`',
   producer: 'the program that sends numbered messages',
   secrets: "the chart's Job that generates Secrets",
-  events: 'the program that watches Kubernetes Events, and decides which workloads are broken',
+  watcher: 'the program that watches Kubernetes Events, and decides which workloads are broken',
   collector: 'the [built-in collector](pod-lines.md), which reads the log files of a node',
-  shipping: 'masks, OTLP and the sending of requests, for `collector` and `events`',
+  shipping: 'masks, OTLP and the sending of requests, for `collector` and `watcher`',
   alerts: 'the [alert sender](../reference/alerts.md), which `dlog trouble --alertmanager` runs',
-  api: 'the HTTP API, including OTLP and the Loki API',
+  http: 'the HTTP API, including OTLP and the Loki API',
   kafka: 'the Kafka protocol',
   export: 'the export to a Parquet table',
   search: '[queries, fields and the index](search.md)',
-  service: 'the operations on the log that both the HTTP API and the Kafka protocol call',
+  operations: 'the operations on the log that both the HTTP API and the Kafka protocol call',
   leadership: 'the actions that follow [an election](failover.md), such as moving the pod label',
   cleaner: '[retention, compaction and merging](storage.md#the-cleaner)',
   bucket: 'backups and old records in S3',
@@ -30,7 +31,7 @@ const JOBS: Readonly<Record<string, string>> = {
   verify: 'checks the guarantees from outside a logger',
   load: 'the load generator',
   client: 'the client library',
-  page: 'the web UI, which runs in the browser',
+  web: 'the web UI, which runs in the browser',
   display: 'how lines, counts and trouble are shown, for both the web UI and `dlog`',
   contract: 'the JSON types of the HTTP API',
   'config.ts': 'the environment variables',
@@ -44,14 +45,15 @@ const JOBS: Readonly<Record<string, string>> = {
   'version.ts': "the program's version",
 };
 
-export function withLayers(page: string): string {
-  const rows = LAYERS.flatMap((layer, at) =>
-    Object.keys(layer).map((part) => {
-      if (JOBS[part] === undefined) throw new Error(`describe src/${part} in scripts/layers-table.ts`);
-      return `| ${LAYERS.length - at} | \`${part}\` | ${JOBS[part]} |\n`;
+export function withParts(page: string): string {
+  const lines = ROWS.flatMap((row, at) =>
+    Object.keys(row).map((part) => {
+      const job = JOBS[basename(part)];
+      if (job === undefined) throw new Error(`describe src/${part} in scripts/parts-table.ts`);
+      return `| ${at + 1} | \`${part}\` | ${job} |\n`;
     }),
   );
-  const oldRows = /(?<=<!-- layers: made by npm run docs -->\n\n)(?:\|.*\n)+/;
-  if (!oldRows.test(page)) throw new Error('the page has no marked table of layers');
-  return page.replace(oldRows, () => `| layer | part | job |\n| --- | --- | --- |\n${rows.join('')}`);
+  const oldLines = /(?<=<!-- parts: made by npm run docs -->\n\n)(?:\|.*\n)+/;
+  if (!oldLines.test(page)) throw new Error('the page has no marked table of parts');
+  return page.replace(oldLines, () => `| row | part | job |\n| --- | --- | --- |\n${lines.join('')}`);
 }
