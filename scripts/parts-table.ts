@@ -17,6 +17,7 @@ const JOBS: Readonly<Record<string, string>> = {
   kafka: 'the Kafka protocol',
   export: 'the export to a Parquet table',
   search: '[queries, fields and the index](search.md)',
+  topics: 'the rules for pod logs that `logger` gives to the storage',
   operations: 'the operations on the log that both the HTTP API and the Kafka protocol call',
   leadership: 'the actions that follow [an election](failover.md), such as moving the pod label',
   cleaner: '[retention, compaction and merging](storage.md#the-cleaner)',

@@ -9,6 +9,7 @@ const START = 'src/storage/cleaner/erasure.ts';
 const OVERWRITING = 'src/storage/cleaner/overwriting.ts';
 const PACKER = 'src/storage/cleaner/packer.ts';
 const BATCH = 'src/storage/cleaner/erased-batch.ts';
+const REMAINS = 'src/pod-logs/topics/erased-line.ts';
 const STAND_IN = 'src/storage/bucket/stand-in.ts';
 const SWEEP = 'src/storage/bucket/erasure-sweep.ts';
 const EXPORT = 'src/pod-logs/export/export.ts';
@@ -216,18 +217,13 @@ export const LINE_ERASURE_MUTANTS = mutantsOf({
     batch,
   ],
   'line erasure: any text stays as the stream': [
-    BATCH,
+    REMAINS,
     "['stdout', 'stderr', 'event'].some((name) => name === stream)",
     'stream',
     batch,
   ],
-  'line erasure: any member named resource stays': [BATCH, ' || !isObject(resource.attributes)', '', batch],
-  'line erasure: a Loki entry keeps members of its text': [
-    BATCH,
-    'headers.length > 0 ? ERASED : ',
-    '',
-    batch,
-  ],
+  'line erasure: any member named resource stays': [REMAINS, ' || !isObject(resource.attributes)', '', batch],
+  'line erasure: a Loki entry keeps members of its text': [REMAINS, 'hasHeaders ? ERASED : ', '', batch],
   'line erasure: an earlier backup with the text stands in for a lost one': [
     STAND_IN,
     ' && !overwritten.has(id)',

@@ -1,5 +1,6 @@
 // A real log with its cleaner. Its logger leads and commits at once.
 import { stampBatch } from '../../src/common/batch/index.ts';
+import { ERASED_LINE } from '../../src/pod-logs/topics/erased-line.ts';
 import { Cleaner, DEFAULT_SIZES } from '../../src/storage/cleaner/index.ts';
 import {
   type Command,
@@ -41,7 +42,7 @@ export async function cleanedLog(options: Partial<OpenOptions> = {}, capacityByt
     replicated,
     appends,
     add,
-    cleaner: new Cleaner({ log, replicated, appends, sizes: DEFAULT_SIZES }),
+    cleaner: new Cleaner({ log, remains: ERASED_LINE, replicated, appends, sizes: DEFAULT_SIZES }),
     async write(count: number, sizeBytes = 100): Promise<Buffer[]> {
       const batches: Buffer[] = [];
       while (batches.length < count)

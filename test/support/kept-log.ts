@@ -1,5 +1,6 @@
 // A cleaned log with keyed records in several topics, whose commit and certain time can lag.
 import { encodeBatch, recordsOf, stampBatch } from '../../src/common/batch/index.ts';
+import { ERASED_LINE } from '../../src/pod-logs/topics/erased-line.ts';
 import { Cleaner, DEFAULT_SIZES } from '../../src/storage/cleaner/index.ts';
 import { type Command, encodeCommands, FORMAT_MIN, raiseTo } from '../../src/storage/log/index.ts';
 import { cleanedLog } from './cleaned-log.ts';
@@ -33,7 +34,8 @@ export async function keptLog(settings = {}, { sizes = {}, ...options } = {}) {
     log.append([batch], 'proposed');
   };
   const partition = (number = 0) => log.partition(log.tables.placeOf(number));
-  const newCleaner = () => new Cleaner({ log, replicated, appends, sizes: { ...DEFAULT_SIZES, ...sizes } });
+  const newCleaner = () =>
+    new Cleaner({ log, remains: ERASED_LINE, replicated, appends, sizes: { ...DEFAULT_SIZES, ...sizes } });
   await appends.command(raiseTo(FORMAT_MIN));
   await cleaned.configure(settings);
   const kept = {

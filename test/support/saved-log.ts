@@ -1,4 +1,6 @@
 // A leader with its bucket and its cleaner. A test runs one round of a job at a time.
+
+import { ERASED_LINE } from '../../src/pod-logs/topics/erased-line.ts';
 import { Bucket } from '../../src/storage/bucket/index.ts';
 import { Cleaner, DEFAULT_SIZES } from '../../src/storage/cleaner/index.ts';
 import { encodePack } from '../../src/storage/log/index.ts';
@@ -19,7 +21,13 @@ export async function savedLog(options = {}, memory = new MemoryBucket()) {
     command: (...commands) => parts.command(...commands),
     pack: async (pack, batches) => leader.appendBatch(encodePack(pack, batches, clock.ms)),
   };
-  const cleaner = new Cleaner({ log, replicated: parts.replicated, appends, sizes: DEFAULT_SIZES });
+  const cleaner = new Cleaner({
+    log,
+    remains: ERASED_LINE,
+    replicated: parts.replicated,
+    appends,
+    sizes: DEFAULT_SIZES,
+  });
   const round = (name: RegExp) => () => jobs.find((job) => name.test(job.name)).work();
   return {
     ...leader,

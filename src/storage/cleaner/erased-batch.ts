@@ -18,16 +18,22 @@ import {
   rewritten,
   type Selection,
 } from '../../common/batch/thinned.ts';
-import { ERASED_TEXT } from '../../common/contract/erasure.ts';
-import { ENTRY_HEADERS } from '../../common/contract/loki.ts';
-import { isObject, membersIn } from '../../common/lib/shapes.ts';
 import type { Share, Steps } from '../../common/lib/turns.ts';
 
 /** Whether any offset from `from` on and below `to` is erased. */
 export type HasErased = (from: number, to: number) => boolean;
 
-const ERASED = Buffer.from(ERASED_TEXT);
-const STREAM = 'log.iostream';
+/** What stays of an erased record. Only those who write the records know their forms. */
+export interface Remains {
+  /** The value of a compact line. */
+  readonly text: Buffer;
+  /** The fields of a compact line. */
+  fieldsOf(fields: Buffer): Buffer;
+  keepsHeader(name: string): boolean;
+  /** The value of any other record. `hasHeaders` says whether it keeps a header. */
+  valueFor(former: Buffer | null, hasHeaders: boolean): Buffer;
+}
+
 /**
  * A line that shared the fields of an erased one needs its own copy. Beyond this, the batch might become too large to be read. An erased
  * line then keeps the fields that it shares with the line before, whose bytes stay in the log anyway.
@@ -35,15 +41,26 @@ const STREAM = 'log.iostream';
 const GROWTH_MAX_BYTES = 8 * 1024 * 1024;
 
 /** Resolves with the same object if nothing changes. */
-export async function overwritten(batch: Buffer, hasErased: HasErased, share?: Share): Promise<Buffer> {
+export async function overwritten(
+  batch: Buffer,
+  hasErased: HasErased,
+  remains: Remains,
+  share?: Share,
+): Promise<Buffer> {
   const isAffected = (one: Buffer): boolean => hasErased(baseOffsetOf(one), endOffsetOf(one));
   if (!isAffected(batch)) return batch;
   const growth = { bytes: 0 };
-  const select = (plain: Buffer) => (isAffected(plain) ? overwriting(plain, hasErased, growth) : null);
+  const select = (plain: Buffer) =>
+    isAffected(plain) ? overwriting(plain, hasErased, remains, growth) : null;
   return (await rewritten(batch, select, share)) as Buffer;
 }
 
-function* overwriting(plain: Buffer, hasErased: HasErased, growth: { bytes: number }): Steps<Selection> {
+function* overwriting(
+  plain: Buffer,
+  hasErased: HasErased,
+  remains: Remains,
+  growth: { bytes: number },
+): Steps<Selection> {
   const kept: Selection['kept'] = [];
   const lines = new LineReader(plain, FIELD.records);
   /** The labels of the record before, as they were and as they are now. */
@@ -57,15 +74,16 @@ function* overwriting(plain: Buffer, hasErased: HasErased, growth: { bytes: numb
     const isErased = hasErased(offset, offset + 1);
     let { labels } = lines;
     let bytes: Buffer | null = null;
-    if (labels === null) bytes = isErased && !record.isTombstone ? erasedRecord(plain, record) : null;
+    if (labels === null)
+      bytes = isErased && !record.isTombstone ? erasedRecord(plain, record, remains) : null;
     else if (isErased || written !== read) {
       if (isErased && labels === read && (written !== read || growth.bytes > GROWTH_MAX_BYTES))
         labels = written as LineLabels;
-      else if (isErased) labels = { ...labels, fields: streamOnly(labels.fields) };
+      else if (isErased) labels = { ...labels, fields: remains.fieldsOf(labels.fields) };
       const line = {
         ...(lines.line as NonNullable<typeof lines.line>),
         labels,
-        ...(isErased && { value: ERASED }),
+        ...(isErased && { value: remains.text }),
       };
       const own = ownAfter(written, labels);
       bytes = Buffer.allocUnsafe(lineSize(line, own, lines.offsetDelta, record.deltaMs));
@@ -83,30 +101,8 @@ function* overwriting(plain: Buffer, hasErased: HasErased, growth: { bytes: numb
   return { kept, count, lastOffset, isSame };
 }
 
-/** The member `attributes` with nothing but the stream. */
-function streamIn({ attributes }: Readonly<Record<string, unknown>>): object {
-  const stream = isObject(attributes) ? attributes[STREAM] : null;
-  return ['stdout', 'stderr', 'event'].some((name) => name === stream)
-    ? { attributes: { [STREAM]: stream } }
-    : {};
-}
-
-const streamOnly = (fields: Buffer): Buffer =>
-  Buffer.from(JSON.stringify(streamIn(membersIn(String(fields)))));
-
-/** A record in OTLP's JSON form has its time and source in its value. */
-function erasedValue(value: Buffer | null): Buffer {
-  const members = membersIn(String(value));
-  const { time, service, observedTime, severityNumber, resource, scope } = members;
-  if (!isObject(resource) || !isObject(resource.attributes)) return ERASED;
-  // A search recognizes the form by one of these two.
-  const mark = observedTime === undefined ? { severityNumber } : { observedTime };
-  const rest = { ...streamIn(members), ...mark, resource, scope };
-  return Buffer.from(JSON.stringify({ time, service, message: ERASED_TEXT, ...rest }));
-}
-
-/** For a record that is no compact line. Of its headers, only the time and the labels of a Loki entry stay. */
-function erasedRecord(plain: Buffer, { from, to }: KeyedRecord): Buffer {
+/** For a record that is no compact line. */
+function erasedRecord(plain: Buffer, { from, to }: KeyedRecord, remains: Remains): Buffer {
   const reader = new VarintReader(plain, from, to);
   reader.next();
   const start = reader.position;
@@ -122,11 +118,9 @@ function erasedRecord(plain: Buffer, { from, to }: KeyedRecord): Buffer {
     const at = reader.position;
     const name = String(readBlob(reader));
     readBlob(reader);
-    if (name === ENTRY_HEADERS.time || name.startsWith(ENTRY_HEADERS.label))
-      headers.push(plain.subarray(at, reader.position));
+    if (remains.keepsHeader(name)) headers.push(plain.subarray(at, reader.position));
   }
-  // The value of a Loki entry is the program's own text, whatever it looks like.
-  const value = headers.length > 0 ? ERASED : erasedValue(former);
+  const value = remains.valueFor(former, headers.length > 0);
   const tail = Buffer.concat(headers);
   const length = head.length + blobSize(value) + varintSize(headers.length) + tail.length;
   const record = Buffer.allocUnsafe(varintSize(length) + length);

@@ -5,7 +5,7 @@ import { LoggerError } from '../../common/errors.ts';
 import { free, release } from '../../common/lib/buffers.ts';
 import type { Share } from '../../common/lib/turns.ts';
 import { erasureIn, type Pack, type PartitionPlace, type TopicOffset } from '../log/index.ts';
-import { type HasErased, overwritten } from './erased-batch.ts';
+import { type HasErased, overwritten, type Remains } from './erased-batch.ts';
 import type { Merging } from './merging.ts';
 import { erasedIn } from './overwriting.ts';
 import { type CleanerParts, type Partition, readStored, SupersededError } from './parts.ts';
@@ -176,7 +176,7 @@ export class Packer {
       const stored = await readStored(this.#parts, place, draft.to, pack.sizeBytes);
       // If nothing is left in this pack, the batches are those of a later one.
       for (const { header, bytes } of batchesOf(stored))
-        if (header.baseOffset < pack.to) await add(draft, bytes, order);
+        if (header.baseOffset < pack.to) await add(draft, bytes, order, this.#parts.remains);
       draft.to = pack.to;
     }
     const mergingBytes = order.merging?.usesColumns ? COLUMNS_READ_BYTES : MERGING_READ_BYTES;
@@ -191,7 +191,7 @@ export class Packer {
         // Only after a lost backup: the one that stands in ends inside this merged batch.
         const overlaps = draft.to > from && header.baseOffset < draft.to;
         const rest = overlaps ? await thinned(bytes, ({ offset }) => offset >= draft.to) : bytes;
-        await add(draft, rest as Buffer, order);
+        await add(draft, rest as Buffer, order, this.#parts.remains);
         draft.to = endOffsetOf(bytes);
       }
     }
@@ -199,12 +199,17 @@ export class Packer {
   }
 }
 
-async function add(draft: Draft, batch: Buffer, { thin, merging, overwriting }: PackOrder): Promise<void> {
+async function add(
+  draft: Draft,
+  batch: Buffer,
+  { thin, merging, overwriting }: PackOrder,
+  remains: Remains,
+): Promise<void> {
   const kept = thin ? await thin(batch) : batch;
   draft.inputBytes += batch.length;
   draft.isThinned ||= kept !== batch;
   if (kept === null) return;
-  const left = draft.erased ? await overwritten(kept, draft.erased, overwriting) : kept;
+  const left = draft.erased ? await overwritten(kept, draft.erased, remains, overwriting) : kept;
   draft.isOverwritten ||= left !== kept;
   if (merging) keep(draft, await merging.add(left));
   // A view would keep all that was read in memory.

@@ -8,6 +8,7 @@ import type {
   TopicOffset,
   TopicSettings,
 } from '../log/index.ts';
+import type { Remains } from './erased-batch.ts';
 
 export interface CleanerSizes {
   /** A pack delays the appends behind it, so it is about as large as a message to a follower. */
@@ -56,6 +57,7 @@ export interface CleanerParts {
     pack(pack: NonNullable<Command['pack']>, batches: Buffer): Promise<void>;
   };
   readonly sizes: CleanerSizes;
+  readonly remains: Remains;
 }
 
 /** A partition, and its settings as of the commit offset `asOf`. */

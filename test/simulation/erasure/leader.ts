@@ -1,6 +1,7 @@
 // One term of a leader with a real log, cleaner, bucket and eraser. Its jobs run side by side, and it can be deposed at any write.
 import { setImmediate as turn } from 'node:timers/promises';
 import { LoggerError } from '../../../src/common/errors.ts';
+import { ERASED_LINE } from '../../../src/pod-logs/topics/erased-line.ts';
 import { Cleaner, DEFAULT_SIZES } from '../../../src/storage/cleaner/index.ts';
 import { erasureIn } from '../../../src/storage/log/index.ts';
 import { eraserFor } from '../../support/erasure.ts';
@@ -67,7 +68,13 @@ export async function lead({ random, disk, memory, nowMs, isFirst, restoreFrom, 
     if (!isDeposed() && endsHere()) replicated.role = { ...replicated.role, kind: 'follower' };
     if (isDeposed()) throw new LoggerError('not-leader');
   };
-  const cleaner = new Cleaner({ log, replicated, appends, sizes: { ...DEFAULT_SIZES, ...SIZES } });
+  const cleaner = new Cleaner({
+    log,
+    remains: ERASED_LINE,
+    replicated,
+    appends,
+    sizes: { ...DEFAULT_SIZES, ...SIZES },
+  });
   const eraser = eraserFor({ log, appends, cleaner, bucket: memory ? saved.bucket : undefined });
   return {
     ...saved,

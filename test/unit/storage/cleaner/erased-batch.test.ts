@@ -10,11 +10,14 @@ import {
   recordsOf,
   unmerged,
 } from '../../../../src/common/batch/index.ts';
-import { overwritten } from '../../../../src/storage/cleaner/erased-batch.ts';
+import { ERASED_LINE } from '../../../../src/pod-logs/topics/erased-line.ts';
+import { overwritten as overwrittenBy } from '../../../../src/storage/cleaner/erased-batch.ts';
 import { columnsOf, podOf, randomLines, storedLines } from '../../../support/collected-lines.ts';
 import { holds, plain } from '../../../support/erasure.ts';
 import { NOON_MS } from '../../../support/format-lines.ts';
 import { Random, SEED } from '../../../support/random.ts';
+
+const overwritten = (batch, hasErased) => overwrittenBy(batch, hasErased, ERASED_LINE);
 
 const among = (offsets: number[]) => (from: number, to: number) =>
   offsets.some((offset) => from <= offset && offset < to);
