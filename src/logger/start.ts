@@ -27,6 +27,7 @@ import type { HeartbeatThread } from '../consensus/peers/index.ts';
 import { type Access, type ApiMetrics, createApi, knownHosts, loadOtlp } from '../interfaces/http/index.ts';
 import { createLabelKeeper, reactToRole, reportLabel } from '../leadership/index.ts';
 import type { Searches } from '../pod-logs/search/index.ts';
+import { remoteShareOf } from '../pod-logs/topics/remote-share.ts';
 import type { KeepSettings } from '../storage/cleaner/index.ts';
 import { Operator, randomTopicId, Service } from '../storage/operations/index.ts';
 import { accessOf, mayPrint, openingsOf } from './access.ts';
@@ -316,6 +317,7 @@ function serviceOf(
     limits: config,
     memory,
     newTopicId: randomTopicId,
+    shareOf: remoteShareOf,
     defaultPartitions: () => profiles.defaultPartitions(config.defaultPartitions),
     autoCreateTopics: config.autoCreateTopics,
     warn: (fields, text) => out.warn(fields, text),

@@ -108,7 +108,7 @@ export const REMOTE_MUTANTS = mutantsOf({
   ],
   'remote: a cluster may take all partitions': [
     ROUTING,
-    'this.shortage ?? this.#remoteShortage(parent)',
+    'this.shortage ?? this.#shareShortage(parent)',
     'this.shortage',
     routing,
   ],

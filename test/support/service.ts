@@ -2,6 +2,7 @@
 import { encodeBatch, type ProducerStamp, type RecordInput } from '../../src/common/batch/index.ts';
 import { LoggerError } from '../../src/common/errors.ts';
 import { realClock } from '../../src/common/lib/clock.ts';
+import { remoteShareOf } from '../../src/pod-logs/topics/remote-share.ts';
 import { Appends, type AppendsParts, type PartitionLog } from '../../src/storage/operations/index.ts';
 import { Service, type ServiceParts } from '../../src/storage/operations/service.ts';
 import { randomTopicId } from '../../src/storage/operations/topics.ts';
@@ -19,6 +20,7 @@ export const serviceOn = (
     limits: { maxPendingRequests: 1000, maxPendingBytes: 2 ** 20, appendTimeoutMs: 5000 },
     defaultTopic: { name: 'test', id: 'test' },
     newTopicId: randomTopicId,
+    shareOf: remoteShareOf,
     defaultPartitions: () => 1,
     autoCreateTopics: false,
     warn() {},

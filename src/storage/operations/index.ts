@@ -10,7 +10,7 @@ export { Operator } from './operator.ts';
 export { takesRoutedLines } from './ownership.ts';
 export type { DeclaredTopic } from './patterns.ts';
 export type * from './replicated-log.ts';
-export { ROUTED_PARTITIONS_MIN } from './routing.ts';
+export { ROUTED_PARTITIONS_MIN, type ShareOf } from './routing.ts';
 export { Service } from './service.ts';
 export { reservedNameProblem } from './topic-changes.ts';
 export { infoOf, randomTopicId } from './topics.ts';

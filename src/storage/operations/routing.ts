@@ -1,8 +1,6 @@
 // Gives each key, such as a namespace, a topic `PARENT.KEY` in the budget of a parent topic, and deletes such topics if too many are unused.
 // A sender has one queue for all keys, so a key that cannot get a topic is not refused: its records go to the parent.
-import { isRemoteTopic, podPlaceOf } from '../../common/contract/rbac.ts';
 import { LoggerError } from '../../common/errors.ts';
-import { remembered } from '../../common/lib/bounded-cache.ts';
 import type { Clock } from '../../common/lib/clock.ts';
 import { TOPIC_NAME } from '../../common/lib/text.ts';
 import { PARTITIONS_MAX, type PartitionPlace } from '../log/index.ts';
@@ -20,25 +18,20 @@ export const UNUSED_MS = 60_000;
 const EMPTY_TOPICS_MAX = 1000;
 /** Empty topics give way until this many partitions are free for new keys. */
 export const READY_PARTITIONS = 500;
-/** The remote clusters share this part of the partitions equally, so none can take the topics of another cluster's namespaces. */
-const REMOTE_SHARE = 1 / 2;
 const DELETED_AT_ONCE = 500;
 const WARNING_PERIOD_MS = 60_000;
 
+/** How many topics a parent has, and how many it may have, with that rule as a message. Null if only the log's partitions limit them. */
+export type ShareOf = (
+  parent: string,
+  topics: Pick<Topics, 'all'>,
+) => { readonly used: number; readonly max: number; readonly rule: string } | null;
+
 export interface RoutingParts extends Pick<TopicParts, 'log' | 'replicated' | 'appends'> {
   readonly clock: Pick<Clock, 'now'>;
+  readonly shareOf: ShareOf;
   readonly warn: (fields: object, text: string) => void;
 }
-
-/** The number of topics of each remote cluster, by its shared topic. */
-const remoteCountsIn = remembered((all: readonly ServedTopic[]): ReadonlyMap<string, number> => {
-  const counts = new Map<string, number>();
-  for (const { name } of all) {
-    const place = isRemoteTopic(name) ? podPlaceOf(name) : null;
-    if (place !== null) counts.set(place.shared, (counts.get(place.shared) ?? 0) + 1);
-  }
-  return counts;
-});
 
 export class Routing {
   readonly #parts: RoutingParts;
@@ -127,10 +120,8 @@ export class Routing {
     const { log, appends } = this.#parts;
     const { atEnd } = log.tables;
     const empty = topics.filter((topic) => this.#isUnused(topic));
-    // A remote cluster that has used up its share gets room from its own empty topics.
-    const crowding = empty.filter(
-      ({ settings }) => this.#remoteShortage(settings.budgetTopic ?? '') !== null,
-    );
+    // A parent that has used up its share gets room from its own empty topics.
+    const crowding = empty.filter(({ settings }) => this.#shareShortage(settings.budgetTopic ?? '') !== null);
     const unused = crowding.length > 0 ? crowding : empty;
     const lacking = Math.max(
       crowding.length,
@@ -189,17 +180,14 @@ export class Routing {
 
   /** Implements `Topics.shortageIn`. */
   shortageIn(parent: string): string | null {
-    return this.shortage ?? this.#remoteShortage(parent);
+    return this.shortage ?? this.#shareShortage(parent);
   }
 
-  #remoteShortage(parent: string): string | null {
-    if (!isRemoteTopic(parent)) return null;
-    const counts = remoteCountsIn(this.#topics.all);
-    const share = Math.floor((REMOTE_SHARE * PARTITIONS_MAX) / counts.size);
-    const used = (counts.get(parent) ?? 0) + (this.#creating.get(parent) ?? 0);
-    return used < share
+  #shareShortage(parent: string): string | null {
+    const share = this.#parts.shareOf(parent, this.#topics);
+    return share === null || share.used + (this.#creating.get(parent) ?? 0) < share.max
       ? null
-      : `each remote cluster can have ${share} topics: delete topics, or shorten their retention.ms`;
+      : `${share.rule}: delete topics, or shorten their retention.ms`;
   }
 
   #hasRoomFor(topic: string, parent: ServedTopic): boolean {

@@ -5,7 +5,7 @@ import { majorityOf } from '../../consensus/replica/index.ts';
 import type { SettingChanges } from '../log/index.ts';
 import { type AnnounceParts, announcing } from './announce.ts';
 import { AutoCreation, type AutoCreationParts } from './auto-creation.ts';
-import { Routing } from './routing.ts';
+import { Routing, type RoutingParts } from './routing.ts';
 import { TopicChanges, type TopicChangesParts } from './topic-changes.ts';
 import { CommittedTopics, type TopicsParts } from './topics.ts';
 import type { CreatedTopic, NewTopic, ServedTopic, Topics, Validation } from './types.ts';
@@ -14,6 +14,7 @@ import { Usage, watchedOf } from './usage.ts';
 export type ServedTopicsParts = TopicsParts &
   AnnounceParts &
   AutoCreationParts &
+  RoutingParts &
   Pick<TopicChangesParts, 'newTopicId' | 'budgetProblem'> & {
     readonly defaultPartitions: () => number;
   };
