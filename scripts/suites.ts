@@ -42,8 +42,9 @@ export interface Suite {
   /** For the processes of the tests, but not for the programs that they start. */
   readonly nodeOptions?: readonly string[];
   readonly environment?: Readonly<Record<string, string>>;
-  /** What `--short` runs. It stands for the suite in the landing tier. */
+  /** What `--short` runs. It stands for the suite in the landing tier, unless that has no time for it. */
   readonly short?: Form & {
+    readonly isInNoTier?: true;
     readonly files: string;
     readonly environment?: Readonly<Record<string, string>>;
     /** A pattern of the names of tests that it leaves out. */
@@ -157,10 +158,10 @@ export const SUITES: Readonly<Record<string, Suite>> = {
     setup: 'test/support/prepare.ts',
     nodeOptions: ROOMY_HEAP,
     short: {
-      about: 'mixed-version clusters, the manual against a running logger, and full volumes',
+      about: 'mixed-version clusters, and the manual against a running logger',
       minutes: 3,
       tools: ['kcat', 'pip'],
-      files: 'test/integration/{upgrade/*,logger/references,logger/full-volume,stack/closed-pages}.test.ts',
+      files: 'test/integration/{upgrade/*,logger/references,stack/closed-pages}.test.ts',
     },
   },
   kafka: {
@@ -294,6 +295,7 @@ export const SUITES: Readonly<Record<string, Suite>> = {
       minutes: 3,
       tools: ['pip'],
       files: 'test/ninety-days/*.test.ts',
+      isInNoTier: true,
       environment: { NINETY_DAYS: 'short' },
     },
   },
@@ -311,10 +313,10 @@ export const SUITES: Readonly<Record<string, Suite>> = {
     bundled: true,
     short: {
       about:
-        'the README install and the plain one, a failover, access, and upgrades from the last release with a rollback',
-      minutes: 11,
+        'the README install and the plain one, a failover, access, and an upgrade from the last release with a rollback',
+      minutes: 9,
       tools: ['Kubernetes', 'Go'],
-      files: 'test/e2e/{closing,plain,readme,upgrade}.test.ts',
+      files: 'test/e2e/{plain,readme,upgrade}.test.ts',
     },
   },
   scenarios: {

@@ -13,8 +13,10 @@ const ALONE = [
   // These measure the memory of their process.
   'test/unit/interfaces/http/request/body.test.ts',
   'test/unit/storage/log/tables/producers.test.ts',
-  // With this, its folder would run long after all others have ended.
+  // With these, their folder would run long after all others have ended.
+  'test/compat/data.test.ts',
   'test/compat/degraded.test.ts',
+  'test/compat/differential.test.ts',
 ];
 
 /**
@@ -33,6 +35,8 @@ const LONGEST = [
   'test/integration/security',
   'test/simulation/service.test.ts',
   'test/compat',
+  'test/compat/data.test.ts',
+  'test/compat/differential.test.ts',
   'test/fuzz/fuzz.test.ts',
   'test/integration/bucket',
   'test/unit/pod-logs/search',

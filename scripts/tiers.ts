@@ -22,7 +22,7 @@ export function runsOf(tier: Tier): Run[] {
   return Object.entries(SUITES).flatMap(([suite, { whole, short }]): Run[] => {
     if (whole === undefined) return [];
     if (includes(tier, whole.tier)) return [{ suite, flags: [], ...whole }];
-    if (short && includes(tier, 'landing'))
+    if (short && !short.isInNoTier && includes(tier, 'landing'))
       return [{ suite, lane: whole.lane, flags: ['--short'], ...short }];
     return [];
   });

@@ -141,7 +141,9 @@ type Accepts = (args: readonly string[]) => boolean;
 
 export async function dlogOf(version: Version): Promise<Accepts> {
   const parse = await exported(version, 'parseArguments');
-  return (args) => succeeds(() => parse(args, {}));
+  // Each call defines all commands anew, and many lines are tried twice.
+  const known = new Map<string, boolean>();
+  return (args) => known.getOrInsertComputed(JSON.stringify(args), () => succeeds(() => parse(args, {})));
 }
 
 /** Command lines that the version accepts: each flag with each value that it takes, and before the command. */
