@@ -127,12 +127,7 @@ const FAULTS: Faults = {
     '',
     mask,
   ],
-  'shipping: a record that is masked as a whole loses its level': [
-    MASK,
-    'levelOfRecord(text);',
-    'null;',
-    mask,
-  ],
+  'shipping: a record that is masked as a whole loses its level': [MASK, 'levelOfLine(text);', 'null;', mask],
   'shipping: held lines are sent after an opt-out': [
     SOURCE,
     'under a limit.\n    if (!this.isCollected) return;',

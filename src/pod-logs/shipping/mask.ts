@@ -11,9 +11,9 @@
 import { messageOf } from '../../common/errors.ts';
 import type { RateLimitedLog } from '../../common/lib/rate-limited-log.ts';
 import { ConfigError } from '../../common/lib/settings.ts';
+import { levelOfLine } from '../search/line-level.ts';
 import type { ShippingMetrics } from './metrics.ts';
 import { type Budget, Pattern, type Replacer } from './pattern.ts';
-import { levelOfRecord } from './record-level.ts';
 import {
   FOLDER_IN_LIST,
   HARMLESS_NAMES,
@@ -286,7 +286,7 @@ export function createMask({ presets, fields, expressions }: MaskSettings, repor
       reports?.metrics.countLosses('masked');
       reports?.warnings.warn('', { ...origin, bytes: Buffer.byteLength(text) }, LOSS_WARNING);
       // Searches and alerts must still find an error. A level is one of six names, so it reveals none of the text.
-      const level = levelOfRecord(text);
+      const level = levelOfLine(text);
       return level === null ? UNSEARCHED : JSON.stringify({ level, msg: UNSEARCHED });
     }
   };

@@ -5,9 +5,9 @@ import { test } from 'node:test';
 import * as fc from 'fast-check';
 import { ConfigError } from '../../../../src/common/lib/settings.ts';
 import { entryOf } from '../../../../src/pod-logs/search/fields/parse.ts';
+import { levelOfLine } from '../../../../src/pod-logs/search/line-level.ts';
 import { createMask, UNSEARCHED } from '../../../../src/pod-logs/shipping/mask.ts';
 import { Pattern } from '../../../../src/pod-logs/shipping/pattern.ts';
-import { levelOfRecord } from '../../../../src/pod-logs/shipping/record-level.ts';
 import { FORMAT_LINES } from '../../../support/format-lines.ts';
 import { checkMasking, plain, splicedText, TUNING } from '../../../support/masking.ts';
 import { SEED } from '../../../support/random.ts';
@@ -91,9 +91,9 @@ test('a record that is too costly to search is masked as a whole, keeps its leve
 
 test('the level of such a record is the one that searches would give it', () => {
   for (const name of ['journald', "Istio's own log", 'MongoDB', 'logrus', '.NET'])
-    assert.equal(levelOfRecord(FORMAT_LINES[name][0]), 'error', name);
-  assert.equal(levelOfRecord('{"level":"warn"}\n\tat Cart.pay(Cart.java:7)'), 'warn');
-  assert.equal(levelOfRecord('{"user":{"level":"error"},"level":"info"}'), 'info');
+    assert.equal(levelOfLine(FORMAT_LINES[name][0]), 'error', name);
+  assert.equal(levelOfLine('{"level":"warn"}\n\tat Cart.pay(Cart.java:7)'), 'warn');
+  assert.equal(levelOfLine('{"user":{"level":"error"},"level":"info"}'), 'info');
 });
 
 test('however large the expressions are, the steps for one record are limited', (t) => {
