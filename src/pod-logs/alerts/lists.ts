@@ -77,9 +77,10 @@ export class Lists {
     return AbortSignal.any([this.#stop, deadlineSignal(ms)]);
   }
 
-  /** The list of all selected workloads. */
-  async all(): Promise<List> {
-    const found = await this.#search('', patienceMsOf(this.#timeoutMs));
+  /** The list of all selected workloads. Calls `onOverdue` once the timeout has passed, and waits on. */
+  async all(onOverdue = (): void => {}): Promise<List> {
+    const overdue = setTimeout(onOverdue, this.#timeoutMs);
+    const found = await this.#search('', patienceMsOf(this.#timeoutMs)).finally(() => clearTimeout(overdue));
     if (found.matches === 0 && found.trouble.length === 0)
       await requireReadable(this.#client, this.#selection.topics, this.#deadline(this.#timeoutMs));
     return await this.#listOf(found);

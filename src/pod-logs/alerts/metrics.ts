@@ -7,7 +7,10 @@ export function createSenderMetrics(build: Build) {
   const { registry, counter, gauge } = createInstruments(build);
   return {
     registry,
-    searching: gauge('alerts_searching', '1 if the last search returned a trouble list, otherwise 0'),
+    searching: gauge(
+      'alerts_searching',
+      '1 if the last search returned a trouble list and none is overdue, otherwise 0',
+    ),
     searchFailures: counter('alerts_search_failures_total', 'Rounds in which the search failed'),
     whole: gauge(
       'alerts_list_complete',

@@ -95,7 +95,7 @@ export class Sender {
   async #search(): Promise<void> {
     const { lists, journal, metrics } = this.#parts;
     try {
-      const list = await lists.all();
+      const list = await lists.all(() => metrics.searching.set(0));
       this.#ledger.update(list, Date.now());
       for (const delivery of this.#deliveries) delivery.countList();
       this.#searches.loggersWork = true;

@@ -111,3 +111,20 @@ test('a recheck is a valid query within the selection, whatever the names are', 
     assert.equal(JSON.stringify(parseQuery(query)).includes(JSON.stringify(workload)), true);
   }
 });
+
+test('a list is reported as overdue after the timeout, and still arrives', async (t) => {
+  t.mock.timers.enable({ apis: ['setTimeout'] });
+  const response = Promise.withResolvers();
+  const { lists } = setUp([], {}, { searchTrouble: () => response.promise });
+  const onOverdue = t.mock.fn();
+  const late = lists.all(onOverdue);
+  t.mock.timers.tick(19);
+  assert.equal(onOverdue.mock.callCount(), 0);
+  t.mock.timers.tick(1);
+  assert.equal(onOverdue.mock.callCount(), 1);
+  response.resolve({ trouble: [row('cart')], troubleCount: 1, events: [], matches: 9, complete: true });
+  assert.deepEqual(namesOf((await late).rows), ['east/cart']);
+  await lists.all(onOverdue);
+  t.mock.timers.tick(20);
+  assert.equal(onOverdue.mock.callCount(), 1, 'a list in time is never overdue');
+});

@@ -234,3 +234,19 @@ test('a sender that has never reached the loggers warns too, with an alert that 
   );
   assert.match(sent[0].annotations.description, /cannot fetch the trouble list \(no-leader\)/);
 });
+
+test('the metric shows a hung leader while the sender still waits for its list', async () => {
+  const lists = { all: async (_onOverdue) => listOf([]) };
+  const { rounds, metrics } = setUp(lists, alertmanagerWith());
+  const searching = async () => (await metrics.searching.get()).values[0].value;
+  await rounds();
+  const seen = [];
+  lists.all = async (onOverdue) => {
+    seen.push(await searching());
+    onOverdue();
+    seen.push(await searching());
+    return listOf([]);
+  };
+  await rounds();
+  assert.deepEqual([...seen, await searching()], [1, 0, 1]);
+});
