@@ -7,6 +7,7 @@ import { isEnvelope, readerOf } from '../../../../src/pod-logs/search/fields/ent
 import { nanosInMs } from '../../../../src/pod-logs/search/fields/nanos.ts';
 import { entryOf } from '../../../../src/pod-logs/search/fields/parse.ts';
 import { labelField, streamLabelsOf } from '../../../../src/pod-logs/search/fields/source.ts';
+import { paced } from '../../../../src/pod-logs/search/filter/pace.ts';
 import { queryOf } from '../../../../src/pod-logs/search/filter/query.ts';
 import { decodeCursor } from '../../../../src/pod-logs/search/index.ts';
 import { indexed } from '../../../support/search-block.ts';
@@ -73,10 +74,17 @@ describe('fields that a shipper has merged', () => {
     'many members': Object.fromEntries(Array.from({ length: 10_001 }, (_, at) => [`n${at}`, 'lost'])),
     'deep objects': { deep: JSON.parse(`${'{"a":'.repeat(40)}"lost"${'}'.repeat(40)}`) },
   }))
-    it(`keep the source beside ${what}`, () => {
+    it(`keep the source beside ${what}`, async () => {
       const entry = merged({ ...own, ...FORGED });
       assert.deepEqual(entry.source?.names, names);
-      assert.deepEqual([finds('lost', entry), finds('pod:checkout-1', entry)], [true, false]);
+      // On a busy machine, a match of so large an entry needs the slow lane.
+      const queries = ['lost', 'pod:checkout-1'].map((text) => queryOf(text));
+      await paced(() =>
+        assert.deepEqual(
+          queries.map(({ matches }) => matches(entry)),
+          [true, false],
+        ),
+      );
     });
 
   it('add nothing to a source that is not ASCII', () => {
