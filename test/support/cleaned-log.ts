@@ -42,6 +42,7 @@ export async function cleanedLog(options: Partial<OpenOptions> = {}, capacityByt
     replicated,
     appends,
     add,
+    remains: ERASED_LINE,
     cleaner: new Cleaner({ log, remains: ERASED_LINE, replicated, appends, sizes: DEFAULT_SIZES }),
     async write(count: number, sizeBytes = 100): Promise<Buffer[]> {
       const batches: Buffer[] = [];

@@ -1,4 +1,4 @@
-// Random expressions and lines, and the two promises of src/pod-logs/search/automaton.ts: it matches as re2js does, and sieves out no match.
+// Random expressions and lines, and the two promises of src/common/regexp/automaton.ts: it matches as re2js does, and sieves out no match.
 import assert from 'node:assert/strict';
 import { RE2JS } from 're2js';
 import { readHeader } from '../../src/common/batch/index.ts';

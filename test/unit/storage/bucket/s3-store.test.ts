@@ -1,4 +1,4 @@
-// The S3 store against a server that answers as the test says. test/integration/bucket.test.ts uses a real one.
+// The S3 store against a server that answers as the test says. test/integration/bucket/bucket.test.ts uses a real one.
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
