@@ -53,9 +53,10 @@ describe('the image', () => {
     assert.match(stage('product'), /^COPY --from=build \/usr\/local\/bin\/dlog \/usr\/local\/bin\/dlog$/m);
     assert.ok(stage('dev').includes(shim('/usr/bin/env -S node --max-heap-size=32')));
     const programs = stage('dev')
-      .match(/(?<=for program in ).*(?=; do)/g)
+      .match(/(?<=for (program|folder) in ).*(?=; do)/g)
       .join(' ')
-      .split(' ');
+      .split(' ')
+      .map((folder) => folder.split('/').at(-1));
     assert.deepEqual(programs, ['logger', 'producer', 'secrets', 'cli', 'collector', 'events']);
   });
 

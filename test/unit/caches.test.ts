@@ -29,5 +29,5 @@ test('each file that creates a cache has a mutant that removes a part of a key, 
   const others = globSync('src/**/*.{ts,js}', { cwd: ROOT }).filter(
     (file) => !mutated.has(file) && CACHE.test(readFileSync(resolve(ROOT, file), 'utf8')),
   );
-  assert.deepEqual(others.sort(), Object.keys(EXEMPT));
+  assert.deepEqual(others.sort(), Object.keys(EXEMPT).sort());
 });
