@@ -363,7 +363,7 @@ class Wire implements WireTransport {
   // -------------------------------------------------------------------------------------------------------------
   // Using and closing links
 
-  #receive(link: Link, { header, payload }: Frame): void {
+  #receive(link: Link, { header, payload, crc }: Frame): void {
     const fields = (header ?? {}) as Record<string, unknown>;
     const { type, report, profile } = fields;
     if (type === KEEPALIVE.type) {
@@ -373,7 +373,11 @@ class Wire implements WireTransport {
       this.calls.receive(link, fields);
       return;
     }
-    this.#handlers?.message(link.number, decodeMessage(header, payload));
+    const message = decodeMessage(header, payload);
+    this.#handlers?.message(
+      link.number,
+      message.type === 'batches' ? { ...message, receivedCrc: crc } : message,
+    );
   }
 
   #gone(link: Link, ending: Ending): void {

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { describe, it } from 'node:test';
+import { crc32c } from 'node:zlib';
 import { encodeBatch } from '../../../../src/common/batch/index.ts';
 import { PAYLOAD_BYTES_MAX } from '../../../../src/common/limits.ts';
 import {
@@ -73,7 +74,7 @@ describe('frames', () => {
         return read([target.subarray(0, piece.copy(target))], reader);
       });
     };
-    assert.deepEqual(readInPlace(), [{ header: { type: 'x' }, payload }]);
+    assert.deepEqual(readInPlace(), [{ header: { type: 'x' }, payload, crc: crc32c(payload) }]);
     bytes.fill(0, 50_000, 50_100);
     assert.throws(readInPlace, MalformedFrame);
   });
