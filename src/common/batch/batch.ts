@@ -363,22 +363,6 @@ export function bytesCrc(buffers: readonly Buffer[]): number {
   return crc;
 }
 
-/**
- * True if the buffers hold only large batches, all of them valid. `crc` must have been computed from all their bytes. It equals the
- * combination of the stored CRCs only if those are right, so the records need not be read again. After false, ask `batchesProblem`.
- */
-export function areProvenBy(crc: number, buffers: readonly Buffer[]): boolean {
-  for (const buffer of buffers) {
-    let at = 0;
-    do {
-      if (headerProblem(buffer, at) !== null || batchSizeAt(buffer, at) < JOINED_MIN_BYTES) return false;
-      at += batchSizeAt(buffer, at);
-    } while (at < buffer.length);
-    if (at > buffer.length) return false;
-  }
-  return bytesCrc(buffers) === crc;
-}
-
 /** Iterates over the batches in a buffer of whole batches. `bytes` is a view. */
 export function* batchesOf(buffer: Buffer): Generator<ParsedBatch> {
   for (let at = 0; at < buffer.length;) {

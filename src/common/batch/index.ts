@@ -1,7 +1,6 @@
 // Kafka's record batch v2, in which records are sent, stored and served. Clients and loggers share it, so it loads neither storage
 // nor server.
 export {
-  areProvenBy,
   baseOffsetOf,
   batchesOf,
   batchesProblem,

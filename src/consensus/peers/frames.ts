@@ -23,8 +23,6 @@ export interface Frame {
   /** Parsed but unchecked JSON. */
   readonly header: unknown;
   readonly payload: Buffer;
-  /** Of the payload, computed here. */
-  readonly crc: number;
 }
 
 /** Returns the buffers of a frame in order. `knownCrc` is the payload's CRC, if known. Throws RangeError if the frame is too large. */
@@ -149,7 +147,7 @@ export class FrameReader {
     }
     this.#body = null;
     if (crc32c(body.payload) !== body.crc) throw new MalformedFrame('the CRC of a payload is wrong');
-    return { header: body.header, payload: body.payload, crc: body.crc };
+    return { header: body.header, payload: body.payload };
   }
 }
 

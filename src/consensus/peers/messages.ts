@@ -43,7 +43,7 @@ const epochs = (most: number) => {
 };
 
 type Shapes = {
-  readonly [T in Message['type']]: FieldsOf<Omit<Extract<Message, { type: T }>, 'type' | 'receivedCrc'>>;
+  readonly [T in Message['type']]: FieldsOf<Omit<Extract<Message, { type: T }>, 'type'>>;
 };
 
 const SHAPES: Shapes = {

@@ -363,7 +363,7 @@ class Wire implements WireTransport {
   // -------------------------------------------------------------------------------------------------------------
   // Using and closing links
 
-  #receive(link: Link, { header, payload, crc }: Frame): void {
+  #receive(link: Link, { header, payload }: Frame): void {
     const fields = (header ?? {}) as Record<string, unknown>;
     const { type, report, profile } = fields;
     if (type === KEEPALIVE.type) {
@@ -373,11 +373,7 @@ class Wire implements WireTransport {
       this.calls.receive(link, fields);
       return;
     }
-    const message = decodeMessage(header, payload);
-    this.#handlers?.message(
-      link.number,
-      message.type === 'batches' ? { ...message, receivedCrc: crc } : message,
-    );
+    this.#handlers?.message(link.number, decodeMessage(header, payload));
   }
 
   #gone(link: Link, ending: Ending): void {

@@ -108,7 +108,6 @@ export type Effect =
   | {
       readonly type: 'append';
       readonly end: number;
-      readonly receivedCrc?: number | undefined;
       readonly batches: readonly Buffer[];
     }
   /** Sync everything appended so far. At most one is pending, besides the log's own group commit. */

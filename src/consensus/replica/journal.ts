@@ -33,8 +33,8 @@ export function onAppended(s: State, end: number): void {
 }
 
 /** As follower: appends batches of the leader. */
-export function append(s: State, { end, batches, receivedCrc }: Batches): void {
-  emit(s, { type: 'append', end, batches, receivedCrc });
+export function append(s: State, { end, batches }: Batches): void {
+  emit(s, { type: 'append', end, batches });
   s.log.end = end;
   wantSync(s);
 }

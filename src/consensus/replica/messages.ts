@@ -169,8 +169,6 @@ export interface Batches {
   readonly commit: number;
   readonly first: number;
   readonly batches: readonly Buffer[];
-  /** Not sent. The CRC that the receiver's transport has computed from all bytes of `batches`. */
-  readonly receivedCrc?: number;
 }
 
 /** The next entry of the log begins an epoch, at the receiver's end. */

@@ -1,7 +1,7 @@
 // Carries out the core's changes of the log and the state file, and reports when they are durable. The core requests one change at a
 // time. If the disk is full, it waits for space; any other failure is fatal.
 
-import { areProvenBy, batchesProblem, endOffsetOf } from '../../common/batch/index.ts';
+import { batchesProblem, endOffsetOf } from '../../common/batch/index.ts';
 import { LoggerError } from '../../common/errors.ts';
 import type { Clock } from '../../common/lib/clock.ts';
 import type { DurableState, Effect, Event, LogView } from '../../consensus/replica/index.ts';
@@ -41,10 +41,9 @@ export class LogRunner {
   }
 
   /** Appends batches from another logger, at once or not at all. A leader's own appends go through proposals.ts. */
-  append({ batches, end, receivedCrc }: Of<'append'>): boolean {
+  append({ batches, end }: Of<'append'>): boolean {
     try {
-      const isProven = receivedCrc !== undefined && areProvenBy(receivedCrc, batches);
-      for (const batch of isProven ? [] : batches) {
+      for (const batch of batches) {
         const problem = batchesProblem(batch);
         if (problem === null) continue;
         assertKnownAttributes(batch);

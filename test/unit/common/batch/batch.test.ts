@@ -5,7 +5,6 @@ import { crc32c } from 'node:zlib';
 import * as fc from 'fast-check';
 import { clearWideTopic, joinCrcs, TOPIC_NUMBERS } from '../../../../src/common/batch/batch.ts';
 import {
-  areProvenBy,
   batchesOf,
   batchesProblem,
   bytesCrc,
@@ -214,34 +213,6 @@ describe('CRCs', () => {
           const payload = buffers.map((sizes) => Buffer.concat(sizes.map((bytes) => batchOf(bytes, bytes))));
           assert.equal(bytesCrc(payload), crc32c(Buffer.concat(payload)));
         }),
-      );
-    });
-
-    it('of the received bytes proves large batches valid, and never those with any damage', async () => {
-      const shapes = fc.array(fc.array(size, { minLength: 1, maxLength: 3 }), { minLength: 1, maxLength: 3 });
-      const isProven = (buffers) => areProvenBy(crc32c(Buffer.concat(buffers)), buffers);
-      const large = () => batchOf(5000, 5000);
-      assert.ok(isProven([large(), Buffer.concat([large(), large()])]));
-      for (const other of [large().subarray(0, -1), Buffer.concat([large(), Buffer.of(0)]), Buffer.alloc(0)])
-        assert.ok(!isProven([large(), other]));
-      await fc.assert(
-        fc.property(
-          shapes,
-          fc.boolean(),
-          fc.nat(),
-          fc.oneof(fc.nat(8 * HEADER_SIZE_BYTES), fc.nat()),
-          (all, areLarge, which, bit) => {
-            const buffers = all.map((sizes) =>
-              Buffer.concat(sizes.map((bytes) => batchOf(bytes + (areLarge ? 4096 : 0), bytes))),
-            );
-            if (areLarge) assert.ok(isProven(buffers));
-            const damaged = buffers[which % buffers.length];
-            damaged[(bit >> 3) % damaged.length] ^= 1 << (bit & 7);
-            // A batch's CRC does not cover its offset and its epoch.
-            if (batchesProblem(damaged) !== null) assert.ok(!isProven(buffers));
-          },
-        ),
-        { numRuns: 500 },
       );
     });
   });

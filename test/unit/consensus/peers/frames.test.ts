@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { describe, it } from 'node:test';
-import { crc32c } from 'node:zlib';
 import { encodeBatch } from '../../../../src/common/batch/index.ts';
 import { PAYLOAD_BYTES_MAX } from '../../../../src/common/limits.ts';
 import {
@@ -74,7 +73,7 @@ describe('frames', () => {
         return read([target.subarray(0, piece.copy(target))], reader);
       });
     };
-    assert.deepEqual(readInPlace(), [{ header: { type: 'x' }, payload, crc: crc32c(payload) }]);
+    assert.deepEqual(readInPlace(), [{ header: { type: 'x' }, payload }]);
     bytes.fill(0, 50_000, 50_100);
     assert.throws(readInPlace, MalformedFrame);
   });

@@ -4,7 +4,6 @@ import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import { before, describe, it } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { connect as connectTls } from 'node:tls';
-import { crc32c } from 'node:zlib';
 import type { TlsMaterial } from '../../../../src/consensus/peers/index.ts';
 import { HANDSHAKE_TIMEOUT_MS } from '../../../../src/consensus/peers/limits.ts';
 import { dial, remoteAddressOf } from '../../../../src/consensus/peers/sockets.ts';
@@ -49,7 +48,7 @@ describe('with TLS', () => {
     a.transport.send(a.to(b), batches);
     a.transport.send(a.to(b), ack(1));
     await until('both arrived', () => b.messages().length === 2);
-    assert.deepEqual(b.messages(), [{ ...batches, receivedCrc: crc32c(batch) }, ack(1)]);
+    assert.deepEqual(b.messages(), [batches, ack(1)]);
     await until('heartbeats arrived', () => a.heartbeats.has('uid-b') && b.heartbeats.has('uid-a'));
   });
 

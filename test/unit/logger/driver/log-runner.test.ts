@@ -2,7 +2,6 @@
 // logger must continue. Found by `npm run fuzz -- --target peers`.
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import { crc32c } from 'node:zlib';
 import { stampBatch } from '../../../../src/common/batch/index.ts';
 import { realClock } from '../../../../src/common/lib/clock.ts';
 import type { Event } from '../../../../src/consensus/replica/index.ts';
@@ -94,14 +93,3 @@ test('a truncation removes records before epoch entries, so no record is left wi
   assert.deepEqual(epochs, [2]);
   assert.deepEqual(log.position, { epoch: 1, end: 5 });
 });
-
-for (const bytes of [10, 10_000])
-  test(`a batch of ${bytes} bytes that was damaged before it was sent is refused, although it arrived intact`, async () => {
-    const { log, runner: one } = await runner();
-    const batch = nextBatch(log, { values: ['x'.repeat(bytes)] });
-    const append = () => one.append({ type: 'append', end: 6, batches: [batch], receivedCrc: crc32c(batch) });
-    batch[batch.length - 3] ^= 1;
-    assert.deepEqual([append(), log.end], [false, 5]);
-    batch[batch.length - 3] ^= 1;
-    assert.deepEqual([append(), log.end], [true, 6]);
-  });
