@@ -274,7 +274,9 @@ async function closedConsul(test: TestContext) {
       for await (const line of createInterface(shell.stdout)) {
         if (line !== 'rollout') continue;
         await restart();
-        await eventually('the new token works', keeper.ready);
+        // The program may still be ready from before, while Consul 1.8 starts in its legacy mode of access control.
+        await eventually('the new token works', async () => isAccepted(await secret(MANAGEMENT)));
+        await eventually('the program is ready', keeper.ready);
         shell.stdin.end('\n');
       }
       assert.deepEqual(await ended, [0, null]);
