@@ -248,6 +248,20 @@ export interface LossReports {
 const LOSS_WARNING =
   'log lines were lost: a record was masked as a whole, because searching it for secrets took too long. Simplify collector.mask.expressions, or make the record shorter';
 
+/** A failure of the parser must not stop the collection. Its message could quote a secret, so only its name is logged. */
+function levelOfLost(text: string, reports?: LossReports): string | null {
+  try {
+    return levelOfLine(text);
+  } catch (error) {
+    reports?.warnings.warn(
+      '',
+      { cause: (error as Error).name },
+      'the level of a masked record could not be read',
+    );
+    return null;
+  }
+}
+
 /** Throws a ConfigError for bad settings. */
 export function createMask({ presets, fields, expressions }: MaskSettings, reports?: LossReports): Mask {
   const finding = findingRules([...new Set(presets)].map(presetOf), fields);
@@ -286,7 +300,7 @@ export function createMask({ presets, fields, expressions }: MaskSettings, repor
       reports?.metrics.countLosses('masked');
       reports?.warnings.warn('', { ...origin, bytes: Buffer.byteLength(text) }, LOSS_WARNING);
       // Searches and alerts must still find an error. A level is one of six names, so it reveals none of the text.
-      const level = levelOfLine(text);
+      const level = levelOfLost(text, reports);
       return level === null ? UNSEARCHED : JSON.stringify({ level, msg: UNSEARCHED });
     }
   };
