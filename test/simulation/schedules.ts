@@ -627,8 +627,8 @@ const heldAppends: Schedule = async (cluster) => {
 };
 
 /**
- * In a transfer, records are committed in the old epoch after the claim of the next one was stored. Then some of the loggers restart, and
- * take that claim for their promise.
+ * In a transfer, records are committed in the old epoch while the leader stores the claim of the next one. Then the leader restarts,
+ * perhaps with others, and takes that claim for its promise.
  */
 const storedInAdvance: Schedule = async (cluster) => {
   const leader = await begin(cluster, 5);
@@ -637,13 +637,18 @@ const storedInAdvance: Schedule = async (cluster) => {
   await cluster.runFor(500);
   leader.storage.slow.stateMs = 200;
   leader.driver?.transfer(target.id).catch(() => undefined);
-  await until(cluster, 'the stored claim', () => (target.driver?.state.durable.promisedEpoch ?? 0) > epoch);
+  await until(
+    cluster,
+    'the write of the claim',
+    () => leader.driver?.state.leading?.transfer?.phase === 'storing',
+  );
   cluster.burst(leader, 3);
   await until(cluster, 'three more records', () => cluster.checker.ackedEnd >= 8);
-  if (target.driver?.state.promised?.epoch !== epoch)
+  if (leader.driver?.state.promised?.epoch !== epoch)
     throw new Violation('the claim has taken effect too early');
+  await until(cluster, 'the stored claim', () => (leader.driver?.state.durable.promisedEpoch ?? 0) > epoch);
   leader.storage.slow.stateMs = 0;
-  const victims = [target, ...[leader, voter].filter(() => cluster.world.random.chance(0.5))];
+  const victims = [leader, ...[target, voter].filter(() => cluster.world.random.chance(0.5))];
   for (const victim of victims) victim.crash(false);
   for (const victim of victims) cluster.start(victim);
   await cluster.runFor(3000);

@@ -1,6 +1,6 @@
 // Rule 2: promises. A replica promises one incarnation per epoch. In memory a promise takes effect at once and ends everything
 // of lower epochs: leadership, candidacy, streams and acknowledgements. The answer waits until the promise and every appended
-// byte are on disk, and no change of the log is in progress. To shorten that wait, both sides of a transfer store the new claim in advance.
+// byte are on disk, and no change of the log is in progress. To shorten that wait, a leader that hands over stores the new claim in advance.
 import { learnLeader } from './failure-detector.ts';
 import { durablePosition, isSettled, position, wantSync } from './journal.ts';
 import type { PromiseRequest } from './messages.ts';
@@ -61,13 +61,12 @@ export function answerPromise(s: State): void {
 }
 
 /**
- * The promise or, for the two sides of a transfer, the claim that has won the register. That claim takes effect only with its request or a
+ * The promise or, for a leader that hands over, the claim that has won the register. That claim takes effect only with its request or a
  * restart. No other replica stores it: its restart would end the leadership of a leader that has not heard of the claim, even without Consul.
  */
-function claimToStore({ promised, candidate, leading, leader, durable }: State): Claim | null {
-  const own = candidate?.phase === 'taken' ? candidate.claim : null;
+function claimToStore({ promised, leading, leader, durable }: State): Claim | null {
   const kept = leader && hasClaim(durable, leader.claim) ? leader.claim : null;
-  const winner = own ?? leading?.transfer?.successor?.claim ?? kept;
+  const winner = leading?.transfer?.successor?.claim ?? kept;
   return promised && winner && winner.epoch > promised.epoch ? winner : promised;
 }
 

@@ -1,8 +1,8 @@
 // A planned handover, from both sides, in three steps that keep the pause for clients short:
 // 1. The leader names a target whose log is nearly complete, and continues. The target takes the register (rules 1 and 8).
-// 2. Once the target has the register, both store its claim in advance (promise.ts). The leader still continues.
+// 2. Once the target has the register, the leader stores its claim in advance (promise.ts), and still continues.
 // 3. The leader accepts no more records, waits until the target has all of them, and reports `drained`. Only then does the
-//    target collect promises (rule 2), and these two need no further write.
+//    target collect promises (rule 2), and the leader's needs no further write.
 // Either side may be the first to learn from Consul that the target has the register, and informs the other. After a
 // deadline the leader continues, if the register is still its own.
 import { learnSuccessor } from './failure-detector.ts';
@@ -159,7 +159,7 @@ function acceptSuccessor(s: State, under: Transfer, claim: Claim, entry: LeaderE
   under.deadlineMs = s.nowMs + s.config.timings.storeMs;
 }
 
-/** The target stores the claim at the same time as we do. From now on clients wait, so the deadline is short. */
+/** From now on clients wait, so the deadline is short. */
 function drainOnceStored(s: State, under: Transfer, successor: Claim): void {
   if (!hasClaim(s.durable, successor) && s.nowMs < under.deadlineMs) return;
   under.phase = 'draining';

@@ -309,19 +309,20 @@ test('a transfer: the target takes the register, the former leader drains, and f
   expect(story, HANDED_OVER);
 });
 
-test('a transfer: the leader commits records while both sides store the claim, and their promises need no write', () => {
+test('a transfer: the leader commits records while it stores the claim, and its promise needs no write', () => {
   const story = Story.begin(['a', 'b', 'c'], 'a', 'x1');
   story.hold('a', 'state-stored');
   story.event('a', { type: 'transfer', to: 'c' });
   story.pass(20);
-  for (const id of ['a', 'c']) {
-    assert.equal(story.disks.get(id)!.state.promisedEpoch, 3, id);
-    assert.equal(story.state(id).promised?.epoch, 2, id);
-  }
+  assert.deepEqual(
+    ['a', 'b', 'c'].map((id) => story.disks.get(id)!.state.promisedEpoch),
+    [3, 2, 2],
+  );
+  assert.equal(story.state('a').promised?.epoch, 2);
   assert.equal(story.state('a').leading?.transfer?.phase, 'storing');
   story.append('a', 'x2');
   assert.equal(story.state('a').commit, 2);
-  for (const id of ['b', 'c']) story.hold(id, 'state-stored');
+  story.hold('b', 'state-stored');
   story.release('a');
   assert.equal(story.state('c').leading?.phase, 'serving');
   assert.equal(story.log('c'), story.log('a'));
