@@ -151,10 +151,17 @@ export const COMPARISONS: Readonly<Record<string, Sides>> = {
 
 type Measure = (command: string) => Promise<{ work: string; usage: Usage }>;
 
-export const inTurn =
-  ({ name, columns }: Sides, commands: readonly [string, string], measure: Measure = runWork): Comparison =>
-  async () => {
-    const [own, other] = [await measure(commands[0]), await measure(commands[1])];
+/** The sides take turns at going first, so that a machine that speeds up or slows down favors neither. */
+export function inTurn(
+  { name, columns }: Sides,
+  [ownCommand, otherCommand]: readonly [string, string],
+  measure: Measure = runWork,
+): Comparison {
+  let runs = 0;
+  return async () => {
+    const early = runs++ % 2 === 1 ? await measure(otherCommand) : undefined;
+    const own = await measure(ownCommand);
+    const other = early ?? (await measure(otherCommand));
     return columns.map((column) => ({
       name: `${name}: ${column}`,
       own: Number(reportOf(own).rows[0]?.[column]),
@@ -162,6 +169,7 @@ export const inTurn =
       otherCores: Math.max(own.usage.cores.other, other.usage.cores.other),
     }));
   };
+}
 
 /** A line of JSON from the command that measures other products. Times are in milliseconds. */
 interface PeerFigure {

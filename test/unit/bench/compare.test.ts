@@ -32,14 +32,14 @@ test('the ratio is that of the medians, and the range shows an outlier', async (
   assert.deepEqual(rows, [{ name: 'rate', own: 30, other: 10, otherCores: 0.1, ratio: 3, range: [2, 90] }]);
 });
 
-test('the two sides take turns', async () => {
+test('the two sides take turns at going first', async () => {
   const commands = [];
   const measure = async (command) => {
     commands.push(command);
     return { ...OURS, work: 'latency', sizeBytes: 1024, p50Ms: command === 'ours' ? 1 : 4 };
   };
   const [p50] = await compare([inTurn(COMPARISONS['nats-latency'], ['ours', 'theirs'], measure)], 2);
-  assert.deepEqual(commands, ['ours', 'theirs', 'ours', 'theirs']);
+  assert.deepEqual(commands, ['ours', 'theirs', 'theirs', 'ours']);
   assert.equal(p50.ratio, 0.25);
 });
 
