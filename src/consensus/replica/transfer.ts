@@ -79,7 +79,8 @@ export function advanceTransfer(s: State): void {
   if (!leading || !under) return;
   if (under.phase === 'storing' && under.successor) drainOnceStored(s, under, under.successor.claim);
   const follower = leading.followers.get(under.uid);
-  if (s.nowMs > under.deadlineMs || (under.phase === 'nearing' && !follower)) {
+  // A named target may be taking the register without us, and clients do not wait for it yet.
+  if (s.nowMs > under.deadlineMs || (under.phase !== 'named' && !follower)) {
     giveUp(s, leading);
     return;
   }

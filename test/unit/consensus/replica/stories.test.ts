@@ -338,6 +338,25 @@ test('a transfer does not wait long for a leader that cannot store the claim', (
   assert.equal(story.state('c').leading?.phase, 'serving');
 });
 
+for (const phase of ['storing', 'draining'])
+  test(`a transfer ends at once if its target dies while the leader is ${phase}`, () => {
+    const story = Story.begin(['a', 'b', 'c'], 'a', 'x1');
+    story.pass(1000);
+    story.hold('a', 'state-stored');
+    story.event('a', { type: 'transfer', to: 'c' });
+    story.pass(20);
+    story.hold('c');
+    story.append('a', 'x2');
+    if (phase === 'draining') story.release('a');
+    assert.equal(story.state('a').leading?.transfer?.phase, phase);
+    story.crash('c');
+    assert.ok(story.trace.includes('a is leaderless, epoch 2 (transferred)'));
+    story.release('a');
+    story.pass(100);
+    const leader = ['a', 'b'].find((id) => story.state(id).leading?.phase === 'serving');
+    assert.match(story.log(leader!), /^x1 x2 /);
+  });
+
 test('a claim that has not won the register is not stored, so a restart does not end the leadership', () => {
   const story = Story.begin(['a', 'b', 'c'], 'a', 'x1');
   story.writesLost = true;
