@@ -79,8 +79,9 @@ export function advanceTransfer(s: State): void {
   if (!leading || !under) return;
   if (under.phase === 'storing' && under.successor) drainOnceStored(s, under, under.successor.claim);
   const follower = leading.followers.get(under.uid);
-  // A named target may be taking the register without us, and clients do not wait for it yet.
-  if (s.nowMs > under.deadlineMs || (under.phase !== 'named' && !follower)) {
+  // A named target may take over without its connection to us, so the transfer lasts until the register tells.
+  const isDecided = under.phase === 'nearing' || isSucceeded(leading.claim, s.seen?.value ?? null);
+  if (s.nowMs > under.deadlineMs || (!follower && isDecided)) {
     giveUp(s, leading);
     return;
   }

@@ -357,6 +357,22 @@ for (const phase of ['storing', 'draining'])
     assert.match(story.log(leader!), /^x1 x2 /);
   });
 
+test('a transfer whose target disconnects ends as a transfer, even if the leader reads the register late', () => {
+  const story = Story.begin(['a', 'b', 'c'], 'a', 'x1');
+  story.pass(1000);
+  story.deaf.add('a');
+  story.hold('a', 'state-stored');
+  story.event('a', { type: 'transfer', to: 'c' });
+  story.pass(20);
+  story.disconnect('a', 'c');
+  story.release('a');
+  story.deaf.delete('a');
+  story.tellRegister();
+  story.pass(20);
+  assert.match(story.trace.find((line) => line.startsWith('a is '))!, /\(transferred\)$/);
+  assert.equal(story.state('c').leading?.phase, 'serving');
+});
+
 test('a claim that has not won the register is not stored, so a restart does not end the leadership', () => {
   const story = Story.begin(['a', 'b', 'c'], 'a', 'x1');
   story.writesLost = true;
